@@ -25,7 +25,7 @@ from trivet.changes.backup.backups import create
 from trivet.machines.ansible import load_environment
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
-from trivet.results import ResultKind, leave, machine
+from trivet.results import ResultKind, machine_info, save_results
 
 RATE = 35.0
 ROWS_A_MIB = 2_600
@@ -106,7 +106,7 @@ class Bench:
 
     def trivet(self) -> Made:
         """Have Trivet make a backup."""
-        made = create(self._environment, "", anywhere=False, tell=lambda node, text: say(f"{node}: {text}"))
+        made = create(self._environment, "", anywhere=False, log=lambda node, text: say(f"{node}: {text}"))
         return Made(made.node, made.ended - made.began, made.database.added + made.files.added)
 
     def bare(self, name: str) -> Made:
@@ -162,8 +162,8 @@ def main(lab: str, mib: int = 2048, files: int = 20_000) -> None:
             found |= {**ours, **theirs, f"{name}_times_bare": round(made.seconds / bare.seconds, 2)}
             if name == "first":
                 bench.change(mib)
-    leave(ResultKind.BACKUP, found)
-    print(json.dumps({"machine": machine(), **found}, indent=2))
+    save_results(ResultKind.BACKUP, found)
+    print(json.dumps({"machine": machine_info(), **found}, indent=2))
 
 
 if __name__ == "__main__":

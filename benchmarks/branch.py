@@ -21,14 +21,14 @@ from pathlib import Path
 
 from trivet.branches.containers import APPLICATION, Containers
 from trivet.branches.deploy import wait_for_services
-from trivet.branches.images import SERVE
+from trivet.branches.images import SERVICE_SCRIPT
 from trivet.branches.lifecycle import Integration
-from trivet.branches.settings import MOST_ACTIVE, Settings
+from trivet.branches.settings import MAX_ACTIVE, Settings
 from trivet.changes.deploy.source import Source
 from trivet.containers.shell import run
 from trivet.node.specs.web import NGINX_PORT
 from trivet.paths import shop_directory
-from trivet.results import ResultKind, leave, machine
+from trivet.results import ResultKind, machine_info, save_results
 
 PROJECT, MAIN, DATABASE = "bench", "main", "mysql"
 ROWS = 1_000_000
@@ -86,10 +86,12 @@ class Grid:
     def fill(self, number: int) -> None:
         """Give the parent one more table and one more folder."""
         containers = Containers(self.integration.registry.get(PROJECT, MAIN))
-        containers.ask(DATABASE, ["mariadb", "store", "--execute", f"CREATE TABLE ballast{number} {FILL}"], seconds=600)
+        containers.run_command(
+            DATABASE, ["mariadb", "store", "--execute", f"CREATE TABLE ballast{number} {FILL}"], seconds=600
+        )
         folder = f"/srv/shared/store/pub/media/ballast{number}"
         script = f"mkdir -p {folder}; head -c {FILES * 8192} /dev/urandom | split -a 3 -b 8192 - {folder}/"
-        containers.ask(APPLICATION, ["bash", "-ec", script], seconds=600)
+        containers.run_command(APPLICATION, ["bash", "-ec", script], seconds=600)
 
     def branch(self, name: str) -> tuple[float, float]:
         """Seconds to the first page of a new branch, and to its own release."""
@@ -112,7 +114,7 @@ class Grid:
         try:
             for name in names:
                 # Its own address is left out: there is no network.
-                init = "" if name == APPLICATION else f"lxc.init.cmd = /usr/bin/tini -- {SERVE}"
+                init = "" if name == APPLICATION else f"lxc.init.cmd = /usr/bin/tini -- {SERVICE_SCRIPT}"
                 run(["incus", "copy", *where, f"{name}/branch", f"bare-{name}", "--config", f"raw.lxc={init}"])
                 run(["incus", "config", "device", "remove", *where, f"bare-{name}", "eth0"])
             for name in names:
@@ -148,7 +150,7 @@ def main() -> None:
             bare = grid.bare()
             say("a branch")
             first, live = grid.branch("one")
-            for number in range(2, MOST_ACTIVE):
+            for number in range(2, MAX_ACTIVE):
                 say(f"branch {number}")
                 last_first, last_live = grid.branch(f"more-{number}")
             time.sleep(30)
@@ -156,14 +158,14 @@ def main() -> None:
             active = grid.memory_mib()
             say("all asleep")
             for item in grid.integration.registry.list(PROJECT):
-                grid.integration.sleeping.sleep(PROJECT, item.branch)
+                grid.integration.idle_controller.pause(PROJECT, item.branch)
             asleep = grid.memory_mib()
             began = time.monotonic()
-            grid.integration.sleeping.wake(PROJECT, "one")
+            grid.integration.idle_controller.resume(PROJECT, "one")
             wake = grid.first_page("one", began)
             say(f"{LARGE} times the data")
             grid.integration.delete(PROJECT, "one")
-            grid.integration.sleeping.wake(PROJECT, MAIN)
+            grid.integration.idle_controller.resume(PROJECT, MAIN)
             wait_for_services(Containers(parent := grid.integration.registry.get(PROJECT, MAIN)), parent)
             for number in range(1, LARGE):
                 grid.fill(number)
@@ -183,8 +185,8 @@ def main() -> None:
         "eight_active_mib": round(active),
         "asleep_mib": round(asleep),
     }
-    leave(ResultKind.BRANCH, figures)
-    print(json.dumps({"machine": machine(), **figures}, indent=2))
+    save_results(ResultKind.BRANCH, figures)
+    print(json.dumps({"machine": machine_info(), **figures}, indent=2))
 
 
 if __name__ == "__main__":

@@ -18,7 +18,7 @@ from trivet.machines.ansible import ensure_secrets, load_environment, run_playbo
 from trivet.machines.lab import Lab
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
-from trivet.results import ResultKind, leave, machine
+from trivet.results import ResultKind, machine_info, save_results
 
 NAME = "bench"
 IDLE_SECONDS = 60
@@ -96,8 +96,8 @@ def main() -> None:
         "idle_memory_total_mib": sum(memory.values()),
         "load_average": os.getloadavg(),
     }
-    leave(ResultKind.CONVERGE, figures)
-    print(json.dumps({"machine": machine(), **figures}, indent=2))
+    save_results(ResultKind.CONVERGE, figures)
+    print(json.dumps({"machine": machine_info(), **figures}, indent=2))
 
 
 if __name__ == "__main__":

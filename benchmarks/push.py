@@ -27,7 +27,7 @@ from trivet.api import converge, measured
 from trivet.machines.ansible import ensure_secrets, load_environment
 from trivet.machines.lab import Lab, LabState
 from trivet.paths import collection_root
-from trivet.results import ResultKind, leave, machine
+from trivet.results import ResultKind, machine_info, save_results
 
 RUNS = 5
 RATE = 20
@@ -160,8 +160,8 @@ def main() -> None:
         "failed": report.total.failures,
         "load_average": os.getloadavg(),
     }
-    leave(ResultKind.PUSH, figures)
-    print(json.dumps({"machine": machine(), **figures}, indent=2))
+    save_results(ResultKind.PUSH, figures)
+    print(json.dumps({"machine": machine_info(), **figures}, indent=2))
 
 
 if __name__ == "__main__":

@@ -26,7 +26,7 @@ from trivet.machines.remote import Nodes
 from trivet.model import Node
 from trivet.node.agent.journal import parse
 from trivet.node.specs.debian import RELEASES
-from trivet.results import ResultKind, leave
+from trivet.results import ResultKind, save_results
 
 ENGINES = ("elasticsearch", "opensearch")
 UNITS = (
@@ -158,7 +158,7 @@ def main() -> None:
             own = [line for line in lines if line.get("node") == node.name]
             since, until = own[0]["at"], own[-1]["at"]
             result[node.name] = figures(own, unit_spans(entries(nodes, node, since, until)), in_step)
-    leave(ResultKind.OVERHEAD, {"nodes": result})
+    save_results(ResultKind.OVERHEAD, {"nodes": result})
     print(json.dumps(result, indent=2))
 
 

@@ -12,7 +12,7 @@ from testinfra.host import Host
 
 from trivet.machines.lab import LabState
 from trivet.node.specs.debian import RELEASES, Release
-from trivet.operations.demo_project import shop_for
+from trivet.operations.demo_project import copy_demo_shop
 
 
 @pytest.fixture(scope="session")
@@ -29,7 +29,7 @@ def release(lab: LabState) -> Release:
 @pytest.fixture(scope="module")
 def shop(release: Release, tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A copy of the shop's project, which asks for the PHP that the nodes have."""
-    return shop_for(release.name, tmp_path_factory.mktemp("project") / "shop")
+    return copy_demo_shop(release.name, tmp_path_factory.mktemp("project") / "shop")
 
 
 @pytest.fixture(scope="session")

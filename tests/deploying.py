@@ -14,7 +14,7 @@ from testinfra.host import Host
 from trivet.api import measured
 from trivet.changes.deploy import DeployReport, Deploys, Source
 from trivet.model import Environment
-from trivet.operations.deploy import PATIENCE_SECONDS, ready
+from trivet.operations.deploy import DEPLOY_TIMEOUT_SECONDS, build_and_plan
 from trivet.paths import state_directory
 
 RATE = float(os.environ.get("TRIVET_SCENARIO_RATE", "15"))
@@ -28,7 +28,7 @@ def edit(path: Path, before: str, after: str) -> None:
 
 
 def deploy(environment: Environment, shop: Path, listener: Callable[[Any], None] = print) -> DeployReport:
-    with Deploys(environment, listener) as deploys, ready(environment, deploys, Source(shop), print) as made:
+    with Deploys(environment, listener) as deploys, build_and_plan(environment, deploys, Source(shop), print) as made:
         return deploys.apply(made.plan, made.composed, made.release)
 
 
@@ -59,7 +59,7 @@ def under_load(environment: Environment, shop: Path, name: str) -> tuple[Any, De
         environment,
         RATE,
         lambda heard: deploy(environment, shop, heard),
-        patience=PATIENCE_SECONDS,
+        patience=DEPLOY_TIMEOUT_SECONDS,
         before=5.0,
         listener=print,
     )

@@ -96,7 +96,7 @@ def save(lab: LabState, key: list[str]) -> None:
                     instances.delete(copy)
                 shutil.rmtree(folder)
         (folder := SNAPSHOTS / lab.name).mkdir(parents=True)
-        for name, instance in instances.listed().items():
+        for name, instance in instances.list_instances().items():
             if instance.grid == lab.name:
                 incus("copy", name, PREFIX + name, "--stateless")
                 # `lab down` would delete the copy, and could not delete a network that it uses.

@@ -40,20 +40,20 @@ def machine_inventories_directory() -> Path:
 
 def cache_directory() -> Path:
     """Return ``$XDG_CACHE_HOME/trivet``, by default ~/.cache/trivet."""
-    return _own("XDG_CACHE_HOME", ".cache")
+    return _xdg_directory("XDG_CACHE_HOME", ".cache")
 
 
 def state_directory() -> Path:
     """Return ``$XDG_STATE_HOME/trivet``, by default ~/.local/state/trivet."""
-    return _own("XDG_STATE_HOME", ".local/state")
+    return _xdg_directory("XDG_STATE_HOME", ".local/state")
 
 
 def configuration_directory() -> Path:
     """Return ``$XDG_CONFIG_HOME/trivet``, by default ~/.config/trivet."""
-    return _own("XDG_CONFIG_HOME", ".config")
+    return _xdg_directory("XDG_CONFIG_HOME", ".config")
 
 
-def _own(variable: str, below_home: str) -> Path:
+def _xdg_directory(variable: str, below_home: str) -> Path:
     """Return Trivet's subdirectory of an XDG base directory. As the specification requires, ignore relative paths."""
     given = Path(os.environ.get(variable, ""))
     if given.is_absolute():
@@ -64,13 +64,15 @@ def _own(variable: str, below_home: str) -> Path:
         raise TrivetError("this user has no home directory", "export HOME=/a/writable/directory") from error
 
 
-def made(folder: Path, mode: int = 0o777) -> Path:
+def ensure_directory(directory: Path, mode: int = 0o777) -> Path:
     """Create a directory and its parents if they are missing, and return it. Raise a TrivetError on failure."""
     try:
-        folder.mkdir(parents=True, exist_ok=True, mode=mode)
+        directory.mkdir(parents=True, exist_ok=True, mode=mode)
     except OSError as error:
-        raise TrivetError(f"cannot create {folder}: {error.strerror}", "export HOME=/a/writable/directory") from error
-    return folder
+        raise TrivetError(
+            f"cannot create {directory}: {error.strerror}", "export HOME=/a/writable/directory"
+        ) from error
+    return directory
 
 
 def labs_directory() -> Path:
@@ -92,7 +94,7 @@ def collections_path() -> str:
     """Return an ANSIBLE_COLLECTIONS_PATH with ``trivet.commerce`` and the collections of the ``ansible`` package."""
     root = collection_root()
     installed = root.parts[-3:-1] == ("ansible_collections", "trivet")
-    trivet_path = root.parents[2] if installed else _linked(root)
+    trivet_path = root.parents[2] if installed else _link_checkout(root)
     site = Path(sys.prefix) / "lib" / f"python{sys.version_info.major}.{sys.version_info.minor}" / "site-packages"
     return f"{trivet_path}:{site}"
 
@@ -103,11 +105,11 @@ def has_collection(name: str) -> bool:
     return any(root.joinpath(*name.split(".")).is_dir() for root in roots)
 
 
-def _linked(root: Path) -> Path:
+def _link_checkout(root: Path) -> Path:
     # Ansible finds a collection by its directory name, which a checkout does not have.
     base = root / ".cache" / "collections"
     link = base / "ansible_collections" / "trivet" / "commerce"
-    made(link.parent)
+    ensure_directory(link.parent)
     if not (link.is_symlink() and link.resolve() == root):
         staged = link.with_name(f"commerce.{os.getpid()}")
         staged.symlink_to(root)

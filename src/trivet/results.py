@@ -24,7 +24,7 @@ from typing import Any
 from trivet.paths import collection_root
 
 FORMAT = 1
-FOLDER_VARIABLE = "TRIVET_RESULTS"
+DIRECTORY_VARIABLE = "TRIVET_RESULTS"
 NOTE_VARIABLE = "TRIVET_RESULTS_NOTE"
 """Supplies ``note``: for example, other load on the machine, or the lab's recent history."""
 
@@ -60,9 +60,9 @@ class ResultKind(StrEnum):
     """bin/demo as a whole."""
 
 
-def leave(kind: ResultKind, figures: Mapping[str, Any]) -> Path | None:
+def save_results(kind: ResultKind, measurements: Mapping[str, Any]) -> Path | None:
     """Write a run's measurements to ``$TRIVET_RESULTS`` and return the file. Return None if it is not set."""
-    directory = os.environ.get(FOLDER_VARIABLE)
+    directory = os.environ.get(DIRECTORY_VARIABLE)
     if not directory:
         return None
     now = datetime.now(UTC)
@@ -71,9 +71,9 @@ def leave(kind: ResultKind, figures: Mapping[str, Any]) -> Path | None:
         "kind": kind.value,
         "at": now.isoformat(timespec="seconds"),
         "commit": _commit(),
-        "machine": machine(),
+        "machine": machine_info(),
         "note": os.environ.get(NOTE_VARIABLE, ""),
-        "figures": figures,
+        "figures": measurements,
     }
     path = Path(directory) / f"{now:%Y-%m-%d-%H%M%S}-{kind.value}.json"
     path.parent.mkdir(parents=True, exist_ok=True)
@@ -81,17 +81,17 @@ def leave(kind: ResultKind, figures: Mapping[str, Any]) -> Path | None:
     return path
 
 
-def machine() -> dict[str, Any]:
+def machine_info() -> dict[str, Any]:
     """Return this machine's cores, memory, kernel and OS release."""
     return {
         "cores": os.cpu_count(),
         "memory_mib": os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") // 2**20,
         "kernel": platform.release(),
-        "release": _release(),
+        "release": _os_release(),
     }
 
 
-def _release() -> str | None:
+def _os_release() -> str | None:
     try:
         os_release = platform.freedesktop_os_release()
     except OSError:

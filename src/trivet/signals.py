@@ -10,14 +10,14 @@ from contextlib import contextmanager
 from types import FrameType
 
 
-def end_signals() -> tuple[signal.Signals, ...]:
+def termination_signals() -> tuple[signal.Signals, ...]:
     """Return SIGTERM and, unless it is ignored as under nohup(1), SIGHUP."""
     ignored = signal.getsignal(signal.SIGHUP) is signal.SIG_IGN
     return (signal.SIGTERM,) if ignored else (signal.SIGTERM, signal.SIGHUP)
 
 
 @contextmanager
-def ended_by_signals() -> Iterator[None]:
+def interrupt_on_termination() -> Iterator[None]:
     """Raise KeyboardInterrupt on SIGTERM and SIGHUP, so that they trigger the same cleanup as Ctrl-C.
 
     Existing handlers are left in place. This has no effect outside the main thread.
@@ -27,7 +27,9 @@ def ended_by_signals() -> Iterator[None]:
         raise KeyboardInterrupt
 
     is_main_thread = threading.current_thread() is threading.main_thread()
-    unhandled = [number for number in end_signals() if is_main_thread and signal.getsignal(number) is signal.SIG_DFL]
+    unhandled = [
+        number for number in termination_signals() if is_main_thread and signal.getsignal(number) is signal.SIG_DFL
+    ]
     for number in unhandled:
         signal.signal(number, interrupt)
     try:
@@ -38,7 +40,7 @@ def ended_by_signals() -> Iterator[None]:
 
 
 @contextmanager
-def shielded() -> Iterator[None]:
+def defer_signals() -> Iterator[None]:
     """Defer Ctrl-C, SIGTERM and SIGHUP until the end of the block, then raise KeyboardInterrupt if one arrived.
 
     The block must finish in bounded time.
@@ -47,7 +49,7 @@ def shielded() -> Iterator[None]:
         yield
         return
     received: list[int] = []
-    signals = (signal.SIGINT, *end_signals())
+    signals = (signal.SIGINT, *termination_signals())
     previous_handlers = {
         number: signal.signal(number, lambda signal_number, _frame: received.append(signal_number))
         for number in signals

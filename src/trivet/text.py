@@ -9,32 +9,32 @@ import re
 from collections.abc import Iterator
 from typing import IO
 
-LONGEST_LINE = 65536
+MAX_LINE_LENGTH = 65536
 """In characters. Longer lines are split, because a program may write for hours without a newline."""
 _READ_BYTES = 65536
-_UNFIT = re.compile(
+_CONTROL_CHARACTERS = re.compile(
     r"(?P<dropped>(?:\x1b\[|\x9b)[0-?]*[ -/]*[@-~]|\r+(?=\n|\Z))|[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff]"
 )
 """Matches ECMA-48 control sequences and trailing carriage returns (``dropped``), or any other control character."""
 
 
-def visible(text: str) -> str:
+def escape_controls(text: str) -> str:
     r"""Make text safe to print on a terminal.
 
     Color and cursor sequences are removed. Other control characters, which could clear the screen or set the window
     title, are escaped like ``\x1b``. Tabs and newlines are kept.
     """
-    return _UNFIT.sub(_written_out, text)
+    return _CONTROL_CHARACTERS.sub(_escape, text)
 
 
-def _written_out(found: re.Match[str]) -> str:
-    if found["dropped"] is not None:
+def _escape(match: re.Match[str]) -> str:
+    if match["dropped"] is not None:
         return ""
-    code_point = ord(found[0])
+    code_point = ord(match[0])
     return f"\\x{code_point:02x}" if code_point < 256 else f"\\u{code_point:04x}"
 
 
-def lines_of(stream: IO[bytes]) -> Iterator[str]:
+def read_lines(stream: IO[bytes]) -> Iterator[str]:
     """Yield a stream's lines as they arrive, without line endings. Invalid UTF-8 is replaced.
 
     A carriage return also ends a line, so that a progress bar is reported while it advances.
@@ -46,14 +46,14 @@ def lines_of(stream: IO[bytes]) -> Iterator[str]:
         ended = not chunk
         *complete_lines, rest = (rest + decoder.decode(chunk, final=ended)).split("\n")
         for line in complete_lines:
-            yield from _pieces(line)
-        while len(rest) > LONGEST_LINE:
-            yield rest[:LONGEST_LINE]
-            rest = rest[LONGEST_LINE:]
+            yield from _split_long_line(line)
+        while len(rest) > MAX_LINE_LENGTH:
+            yield rest[:MAX_LINE_LENGTH]
+            rest = rest[MAX_LINE_LENGTH:]
     if rest:
         yield rest
 
 
-def _pieces(line: str) -> Iterator[str]:
-    for start in range(0, max(len(line), 1), LONGEST_LINE):
-        yield line[start : start + LONGEST_LINE]
+def _split_long_line(line: str) -> Iterator[str]:
+    for start in range(0, max(len(line), 1), MAX_LINE_LENGTH):
+        yield line[start : start + MAX_LINE_LENGTH]

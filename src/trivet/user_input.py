@@ -20,7 +20,7 @@ SPACES = dict.fromkeys("\u00a0\u202f", "a no-break space") | dict.fromkeys(
     "\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u205f\u3000", "a typographic space"
 )
 """Characters that look like a space, but are not one to a shell or a parser."""
-UNSEEN = {
+INVISIBLE_CHARACTERS = {
     "\u00ad": "a soft hyphen",
     "\u200b": "a zero-width space",
     "\u200e": "a direction mark",
@@ -34,7 +34,7 @@ QUOTES = "“”„‟‘’‚‛"
 BYTE_ORDER_MARK = "\ufeff"
 _UTF_16 = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 _SHELL = re.compile(r"\\.|'[^']*'|\"(?:\\.|[^\"\\])*\"|(?:(?<=\s)|^)#[^\n]*", re.DOTALL | re.MULTILINE)
-_DOCUMENT = re.compile(r"(?<!<)<<-?\s*[\"'\\]?(?P<end>[A-Za-z_]\w*)")
+_HEREDOC = re.compile(r"(?<!<)<<-?\s*[\"'\\]?(?P<end>[A-Za-z_]\w*)")
 _HOST = re.compile(
     r"(?=.{1,253}\Z)[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?(?:\.[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?)*"
 )
@@ -52,12 +52,12 @@ _UNITS = {
 VARIABLE_NAME = r"(?:build:)?(?:env:|php:)?[A-Za-z_][A-Za-z0-9_.-]{0,254}"
 PROCESS_VARIABLE_NAME = r"[A-Za-z_][A-Za-z0-9_]*"
 """What follows ``env:``."""
-LARGEST_MIB = 4
+MAX_INPUT_MIB = 4
 """The size limit for a file or a value: about a hundred times what real input needs."""
-LARGEST_BYTES = LARGEST_MIB * 2**20
+MAX_INPUT_BYTES = MAX_INPUT_MIB * 2**20
 
 
-class NoTextError(ValueError):
+class NotUtf8Error(ValueError):
     """The input is not valid UTF-8.
 
     Attributes:
@@ -73,20 +73,20 @@ class NoTextError(ValueError):
         super().__init__(f"line {self.line}, {self.what}")
 
 
-def decoded(content: bytes) -> str:
+def decode_utf8(content: bytes) -> str:
     """Decode UTF-8 and strip a byte order mark. Raise NotUtf8Error for any other encoding."""
     try:
         return content.decode("utf-8").lstrip(BYTE_ORDER_MARK)
     except UnicodeDecodeError as problem:
-        raise NoTextError(content, problem.start) from problem
+        raise NotUtf8Error(content, problem.start) from problem
 
 
-def too_large(size: int) -> str:
+def size_limit_error(size: int) -> str:
     """Return an error message if a file of ``size`` bytes exceeds the limit, else ""."""
-    return f"is {size / 2**20:.1f} MiB; the limit is {LARGEST_MIB} MiB" if size > LARGEST_BYTES else ""
+    return f"is {size / 2**20:.1f} MiB; the limit is {MAX_INPUT_MIB} MiB" if size > MAX_INPUT_BYTES else ""
 
 
-def value_of(content: bytes) -> str:
+def decode_value(content: bytes) -> str:
     """Decode a single value from a file or a pipe, stripping the byte order mark and trailing newlines.
 
     UTF-16 with a byte order mark, which PowerShell's ``>`` writes, is also accepted.
@@ -95,21 +95,21 @@ def value_of(content: bytes) -> str:
         # Invalid UTF-16 is reported below, as invalid UTF-8.
         with contextlib.suppress(UnicodeDecodeError):
             content = content.decode("utf-16").encode()
-    return decoded(content).rstrip("\r\n")
+    return decode_utf8(content).rstrip("\r\n")
 
 
-def called(character: str) -> str:
+def describe_character(character: str) -> str:
     """Describe an invisible or confusable character by its name and code point."""
-    name = SPACES.get(character) or UNSEEN.get(character) or f"the character {character}"
+    name = SPACES.get(character) or INVISIBLE_CHARACTERS.get(character) or f"the character {character}"
     return f"{name} (U+{ord(character):04X})"
 
 
-def unseen(text: str) -> str | None:
+def find_invisible(text: str) -> str | None:
     """Return the first invisible character or non-standard space, or None."""
-    return next((character for character in text if character in SPACES or character in UNSEEN), None)
+    return next((character for character in text if character in SPACES or character in INVISIBLE_CHARACTERS), None)
 
 
-def misread(command: str) -> tuple[int, str] | None:
+def find_confusable(command: str) -> tuple[int, str] | None:
     """Find a character that looks like a space or a quote, but that a shell treats as part of a word.
 
     Quoted strings, comments and here-documents are ignored, and so are typographic quotes after ``echo``.
@@ -119,18 +119,18 @@ def misread(command: str) -> tuple[int, str] | None:
     """
     if command.isascii():
         return None
-    unquoted = _SHELL.sub(lambda match: " " * len(match[0]), _without_documents(command))
+    unquoted = _SHELL.sub(lambda match: " " * len(match[0]), _blank_heredocs(command))
     for index, character in enumerate(unquoted):
-        if character in SPACES or character in UNSEEN:
+        if character in SPACES or character in INVISIBLE_CHARACTERS:
             return index, character
         if character in QUOTES:
             line_start = unquoted[unquoted.rfind("\n", 0, index) + 1 : index]
-            if not re.search(r"\b(?:echo|printf)\b", line_start) and not _apostrophe(unquoted, index):
+            if not re.search(r"\b(?:echo|printf)\b", line_start) and not _is_apostrophe(unquoted, index):
                 return index, character
     return None
 
 
-def _without_documents(command: str) -> str:
+def _blank_heredocs(command: str) -> str:
     """Replace the contents of here-documents with spaces."""
     lines: list[str] = []
     delimiter = ""
@@ -140,12 +140,12 @@ def _without_documents(command: str) -> str:
             delimiter = "" if line.strip() == delimiter else delimiter
             continue
         lines.append(line)
-        if (match := _DOCUMENT.search(line)) is not None:
+        if (match := _HEREDOC.search(line)) is not None:
             delimiter = match["end"]
     return "\n".join(lines)
 
 
-def _apostrophe(text: str, index: int) -> bool:
+def _is_apostrophe(text: str, index: int) -> bool:
     return text[index - 1 : index].isalpha() and text[index + 1 : index + 2].isalpha()
 
 
@@ -155,37 +155,37 @@ def host(name: str) -> str:
     Invisible characters and a trailing dot are dropped. Letters such as ``ß`` are preserved, as in browsers (UTS 46)
     and unlike in Python's ``idna`` codec.
     """
-    name = "".join(character for character in name if character not in UNSEEN).removesuffix(".")
+    name = "".join(character for character in name if character not in INVISIBLE_CHARACTERS).removesuffix(".")
     if name.isascii():
         return name.lower()
     labels = unicodedata.normalize("NFKC", unicodedata.normalize("NFKC", name).lower()).replace("。", ".").split(".")
     return ".".join(label if label.isascii() else f"xn--{label.encode('punycode').decode('ascii')}" for label in labels)
 
 
-def host_of(text: str) -> str:
+def parse_host(text: str) -> str:
     """Normalize a host name, which may be given as a URL without a path. Any other URL fails :func:`is_host`."""
-    url = re.fullmatch(r"(?i)(?:(?P<scheme>https?)://)?(?P<name>[^/]+)/?", trimmed(text))
+    url = re.fullmatch(r"(?i)(?:(?P<scheme>https?)://)?(?P<name>[^/]+)/?", trim_pasted(text))
     if url is None:
         return host(text)
     port = HTTP_PORT if (url["scheme"] or "").lower() == "http" else HTTPS_PORT
     return host(url["name"].removesuffix(f":{port.default}"))
 
 
-def trimmed(text: str) -> str:
+def trim_pasted(text: str) -> str:
     """Strip whitespace, invisible characters and enclosing quotes from a pasted value."""
-    text = text.strip("".join((*SPACES, *UNSEEN, string.whitespace)))
+    text = text.strip("".join((*SPACES, *INVISIBLE_CHARACTERS, string.whitespace)))
     is_quoted = len(text) > 1 and (text[0] == text[-1] in "'\"`" or (text[0] in QUOTES and text[-1] in QUOTES))
     return text[1:-1].strip() if is_quoted else text
 
 
-def secret_line(stream: BinaryIO) -> str:
+def read_secret_line(stream: BinaryIO) -> str:
     """Read a secret from the next line of standard input. Raise an InputError if it is not text."""
-    line = stream.readline(LARGEST_BYTES)
+    line = stream.readline(MAX_INPUT_BYTES)
     if line.startswith(codecs.BOM_UTF16_LE) and len(line) % 2:
         line += stream.read(1)
     try:
-        return value_of(line)
-    except NoTextError as error:
+        return decode_value(line)
+    except NotUtf8Error as error:
         raise InputError(f"standard input, {error}") from error
 
 
@@ -194,7 +194,7 @@ def is_host(name: str) -> bool:
     return _HOST.fullmatch(name) is not None
 
 
-def near(word: str, known: Iterable[str]) -> str:
+def did_you_mean(word: str, known: Iterable[str]) -> str:
     """Return the suffix ``; did you mean `x`?`` if a known word is similar, else ""."""
     names = list(known)
     same = [name for name in names if name.lower() == word.strip().lower()]
@@ -210,7 +210,7 @@ def is_ipv4(text: str) -> bool:
     return True
 
 
-def duration(text: str) -> float:
+def parse_duration(text: str) -> float:
     """Parse a duration such as ``90s``, ``30min``, ``1h30m`` or ``1w`` into seconds."""
     compact = "".join(text.lower().split())
     parts = re.findall(r"(\d{1,9})([a-z]+)", compact, re.ASCII)

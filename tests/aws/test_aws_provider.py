@@ -17,7 +17,7 @@ from moto.server import ThreadedMotoServer
 
 from trivet.errors import InputError, TrivetError
 from trivet.machines.providers import aws, provider_for
-from trivet.machines.providers.aws import AwsProvider, unfit
+from trivet.machines.providers.aws import AwsProvider, resize_blockers
 from trivet.machines.providers.aws_settings import DEFAULT_INSTANCE_TYPES, AwsSettings
 from trivet.machines.providers.reachable import new_node
 from trivet.model import Environment, Node
@@ -283,7 +283,7 @@ LENT = [{"association": {"public_ip": "203.0.113.7", "ip_owner_id": "amazon"}}]
 )
 def test_what_would_not_come_back_is_unfit(change: dict[str, Any], reason: str | None) -> None:
     node = Node("node-1", 1, "10.0.0.1", {"ansible_host": "203.0.113.7"})
-    reasons = unfit(FIT | change, node, DEFAULT_INSTANCE_TYPES)
+    reasons = resize_blockers(FIT | change, node, DEFAULT_INSTANCE_TYPES)
     assert len(reasons) == (reason is not None)
     assert reason is None or reasons[0].startswith(reason)
 

@@ -19,7 +19,7 @@ from trivet.machines.ansible import load_environment
 from trivet.model import Environment
 from trivet.node.specs.gateway import BALANCER_HEALTH_PORT, BALANCER_PORTS, HAPROXY_SOCKET, MODE
 from trivet.probe import ProbeReport
-from trivet.results import ResultKind, leave
+from trivet.results import ResultKind, save_results
 
 RATE = 35.0
 SIZE = "12"
@@ -93,7 +93,7 @@ def test_three_nodes_are_rotated_and_the_balancer_always_has_two(lab: Environmen
     report = under_load(lab, work)
     figures = {"failed": report.total.failures, "requests": report.total.requests, "seconds": round(report.seconds)}
     print(figures)
-    leave(ResultKind.BALANCER, figures)
+    save_results(ResultKind.BALANCER, figures)
     assert report.total.failures == 0, report.failures
     assert (min(counts), counts[-1]) == (2, 3)
 
@@ -116,7 +116,7 @@ def test_a_dead_node_costs_customers_no_longer_than_is_promised(lab: Environment
     seen = failing[-1] - failing[0] + 1
     figures = {"dead_seconds": seen, "promised_seconds": promised, "dead_failed": report.total.failures}
     print(figures, report.total.requests)
-    leave(ResultKind.BALANCER, figures)
+    save_results(ResultKind.BALANCER, figures)
     assert seen <= promised
 
 

@@ -15,7 +15,7 @@ from tests.templates.edge import CLIENT, DOMAIN, Answer, Node, Shop, ask, edge, 
 from tests.templates.test_balancer import SETTINGS
 from tests.unit.environments import environment
 from trivet import model
-from trivet.changes.rollout.balancer import BalancerTurn
+from trivet.changes.rollout.balancer import BalancerMembership
 from trivet.machines.lab import balancer_configuration
 from trivet.machines.remote import RemoteResult
 
@@ -69,7 +69,7 @@ def test_each_node_in_turn_leaves_is_killed_and_comes_back(tmp_path: Path) -> No
             node.start("trivet-agent")
         until(lambda: all(node.uses("web") == 3 for node in nodes))
         agents = Agents(nodes)
-        turn = BalancerTurn(agents, model.Balancer((CLIENT,), (CLIENT,), CHECKS), print)  # type: ignore[arg-type]
+        turn = BalancerMembership(agents, model.Balancer((CLIENT,), (CLIENT,), CHECKS), print)  # type: ignore[arg-type]
         with balancer(nodes):
             turn.check_others(agents.environment.nodes[0])
             with load(request, customers=2):

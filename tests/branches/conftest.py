@@ -58,10 +58,10 @@ class Grid:
 
     def ask(self, branch: str, container: str, script: str) -> str:
         """What a script of a container's root says."""
-        return Containers(self.get(branch)).ask(container, ["sh", "-ec", script]).strip()
+        return Containers(self.get(branch)).run_command(container, ["sh", "-ec", script]).strip()
 
     def tried(self, branch: str, container: str, script: str, *, seconds: float = 30.0) -> bool:
-        return Containers(self.get(branch)).tried(container, ["bash", "-c", script], seconds=seconds)
+        return Containers(self.get(branch)).try_command(container, ["bash", "-c", script], seconds=seconds)
 
     def page(self, branch: str, path: str = "/") -> tuple[int, str]:
         found = self.get(branch)
@@ -112,7 +112,7 @@ class Notes:
 
     def ask(self, branch: str, script: str) -> str:
         """What a script of the application's root says."""
-        return Containers(self.get(branch)).ask("app", ["sh", "-ec", script]).strip()
+        return Containers(self.get(branch)).run_command("app", ["sh", "-ec", script]).strip()
 
     def page(self, branch: str) -> str:
         found = self.get(branch)

@@ -23,7 +23,7 @@ from trivet.branches.images import DATABASE, REDIS
 from trivet.branches.lifecycle import Integration
 from trivet.branches.settings import Settings
 from trivet.branches.state import BranchEnvironment
-from trivet.branches.variables import have
+from trivet.branches.variables import set_variable
 from trivet.containers.shell import run
 from trivet.errors import ChangeHalted, InputError
 from trivet.node.services.application.cron.state import CLAIMS, DONE
@@ -84,7 +84,7 @@ def test_the_routes_of_an_environment_keep_and_redirect(note: Notes) -> None:
 
 
 def reaches(found: BranchEnvironment, address: str, port: int) -> bool:
-    return Containers(found).tried("app", ["timeout", "2", "bash", "-c", f"echo >/dev/tcp/{address}/{port}"])
+    return Containers(found).try_command("app", ["timeout", "2", "bash", "-c", f"echo >/dev/tcp/{address}/{port}"])
 
 
 def test_an_application_reaches_its_own_services_alone(
@@ -239,16 +239,16 @@ def test_it_sleeps_and_wakes_with_what_it_had_and_for_its_crons(note: Notes) -> 
     counts = "/srv/shared/note/var/counts"
     # As if the last run of its cron were longer ago.
     note.ask("main", f"cd /srv/shared/{STORE} && rm -rf {CLAIMS} && echo {minute - 1} >{DONE} && rm -f {counts}")
-    note.integration.sleeping.sleep(SMALL, "main")
+    note.integration.idle_controller.pause(SMALL, "main")
     assert set(note.integration.containers(SMALL, "main").values()) == {"Stopped"}
     assert note.page("main") == ""
-    assert not any(item.project == SMALL for item in note.integration.sleeping.wake_all(note.lines.append))
+    assert not any(item.project == SMALL for item in note.integration.idle_controller.resume_all(note.lines.append))
     assert 0 < note.get("main").next_cron - minute * 60 <= 120
-    note.integration.sleeping.wake_for_crons(SMALL, "main")
-    seconds = until(lambda: note.integration.sleeping.rest(note.get("main")), 60)
+    note.integration.idle_controller.resume_for_crons(SMALL, "main")
+    seconds = until(lambda: note.integration.idle_controller.rest(note.get("main")), 60)
     assert set(note.integration.containers(SMALL, "main").values()) == {"Stopped"}
     began = time.monotonic()
-    note.integration.sleeping.wake(SMALL, "main")
+    note.integration.idle_controller.resume(SMALL, "main")
     until(lambda: note.page("main") == page, 30)
     print(f"its crons were done after {seconds:.1f} s; awake after {time.monotonic() - began:.1f} s")
     assert note.ask("main", f"head -n 1 {counts}") == page
@@ -261,7 +261,7 @@ def test_an_inactive_one_has_no_containers_and_no_data(note: Notes) -> None:
         note.integration.deactivate(SMALL, "idle")
         assert note.integration.containers(SMALL, "idle") == {}
         with pytest.raises(InputError, match="idle is inactive"):
-            note.integration.sleeping.wake(SMALL, "idle")
+            note.integration.idle_controller.resume(SMALL, "idle")
         note.push("idle", "first")
         assert note.page("idle") == "first 1"
     finally:
@@ -353,7 +353,7 @@ def test_its_debian_is_that_of_its_php(note: Notes, main: BranchEnvironment) -> 
 
 def test_a_build_has_the_variables_of_builds_and_the_application_has_not(note: Notes) -> None:
     main, folder = note.get("main"), note.source("built")
-    have(main, "build:COLOUR", "blue", sensitive=False)
+    set_variable(main, "build:COLOUR", "blue", sensitive=False)
     note.integration.registry.save(main)
     file = folder / ".magento.app.yaml"
     file.write_text(
@@ -370,9 +370,9 @@ def test_a_build_has_the_variables_of_builds_and_the_application_has_not(note: N
 def test_a_wait_in_a_container_ends_with_the_success_or_the_time(main: BranchEnvironment) -> None:
     containers = Containers(main)
     third = 'echo >>"$1"; test "$(wc -l <"$1")" -ge 3'
-    assert containers.until("app", ["sh", "-c", third, "sh", "/run/a name; with $blanks"], 30)
-    assert containers.ask("app", ["cat", "/run/a name; with $blanks"]) == "\n" * 3
+    assert containers.wait_until("app", ["sh", "-c", third, "sh", "/run/a name; with $blanks"], 30)
+    assert containers.run_command("app", ["cat", "/run/a name; with $blanks"]) == "\n" * 3
     for name, command in (("app", ["false"]), ("app", ["sleep", "60"]), ("missing", ["true"])):
         began = time.monotonic()
-        assert not containers.until(name, command, 1)
+        assert not containers.wait_until(name, command, 1)
         assert 1 <= time.monotonic() - began < 15

@@ -14,16 +14,16 @@ from urllib.parse import urlsplit
 from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import Browser, Locator, Page, expect, sync_playwright
 
-PATIENCE_MS = 120_000
+TIMEOUT_MS = 120_000
 WIDE, NARROW = {"width": 1280, "height": 720}, {"width": 360, "height": 720}
-LOOKS = (("light", WIDE), ("dark", NARROW), ("dark", WIDE), ("light", NARROW))
+APPEARANCES = (("light", WIDE), ("dark", NARROW), ("dark", WIDE), ("light", NARROW))
 
 
 @contextmanager
 def chromium(hosts: str = "*.localhost", address: str = "127.0.0.1") -> Iterator[Browser]:
     """Launch a browser that resolves only localhost and ``hosts``."""
     rules = f"--host-resolver-rules=MAP {hosts} {address}, MAP localhost 127.0.0.1, MAP * ~NOTFOUND"
-    expect.set_options(timeout=PATIENCE_MS)
+    expect.set_options(timeout=TIMEOUT_MS)
     with sync_playwright() as playwright:
         yield playwright.chromium.launch(executable_path="/usr/bin/chromium", args=[rules, "--no-proxy-server"])
 
@@ -80,7 +80,7 @@ class Visitor:
         """
         directory = os.environ.get("TRIVET_SCREENSHOTS")
         self.page.evaluate(Axe().axe_script)
-        for scheme, size in LOOKS if directory else LOOKS[:2]:
+        for scheme, size in APPEARANCES if directory else APPEARANCES[:2]:
             self.page.emulate_media(color_scheme=scheme)
             self.page.set_viewport_size(size)
             if directory:
@@ -101,7 +101,7 @@ def visiting(browser: Browser, link: str, *, keyboard: bool = False, **options: 
     address = "{}://{}".format(*urlsplit(link)[:2])
     errors: list[str] = []
     with browser.new_context(viewport=WIDE, ignore_https_errors=True, reduced_motion="reduce", **options) as context:
-        context.set_default_timeout(PATIENCE_MS)
+        context.set_default_timeout(TIMEOUT_MS)
         page = context.new_page()
         page.on("request", lambda request: request.url.startswith(f"{address}/") or errors.append(request.url))
         page.on("console", lambda message: "Content Security Policy" in message.text and errors.append(message.text))

@@ -25,8 +25,8 @@ from trivet.console_backend.config import Site
 from trivet.console_backend.credentials import SESSION, TOKEN, Credential
 from trivet.node.common.atomic import replace_file
 from trivet.node.health.findings import Finding, State
-from trivet.node.specs.contract import SettingValues
-from trivet.node.specs.registry import SERVICES, present
+from trivet.node.specs.registry import SERVICES, enabled_services
+from trivet.node.specs.service_spec import SettingValues
 from trivet.node.status.assess import HealthReport
 from trivet.push import settings
 from trivet.push.activity import RUNNING, activities
@@ -92,7 +92,7 @@ class StagedCluster:
             "keep": "",
             "proof": {"good": True, "seconds": 41},
         }
-        services = SERVICES if self.name == "staging" else present(SettingValues())
+        services = SERVICES if self.name == "staging" else enabled_services(SettingValues())
         about = {"size": "6", "nodes": NODES, "host": "shop.example", "provider": "incus", "backed_up": True}
         return {
             "about": {**about, "measured": self.name == "staging"},

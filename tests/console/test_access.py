@@ -14,8 +14,8 @@ import pytest
 from tests.console.stage import PROJECTS, Stage
 from trivet.console_backend import wire
 from trivet.console_backend.credentials import LINK, Credential, hashed
-from trivet.console_backend.handlers import CHANGES_A_MINUTE
-from trivet.model.roles import Administrator, to_variable
+from trivet.console_backend.handlers import MAX_CHANGES_PER_MINUTE
+from trivet.model.roles import Administrator, encode_user
 
 TOKEN = {"name": "nightly", "project": "shop", "role": "contributor", "days": "30"}
 
@@ -101,14 +101,14 @@ def test_sign_out_requires_the_same_origin(stage: Stage, headers: dict[str, str]
 )
 def test_backend_validates_requests_from_the_web_process(stage: Stage, question: str, values: Any) -> None:
     with pytest.raises(wire.Refused) as refused:
-        asyncio.run(wire.ask(stage.folder / "socket", question, stage.token("vera"), values))
+        asyncio.run(wire.call(stage.folder / "socket", question, stage.token("vera"), values))
     assert refused.value.status == 400
 
 
 def test_changes_are_rate_limited(stage: Stage) -> None:
-    token = stage.token(to_variable(Administrator("root@grid")))
-    answers = [stage.api(token, "environments/main/nothing", {})[0] for _ in range(CHANGES_A_MINUTE + 1)]
-    assert answers == [404] * CHANGES_A_MINUTE + [429]
+    token = stage.token(encode_user(Administrator("root@grid")))
+    answers = [stage.api(token, "environments/main/nothing", {})[0] for _ in range(MAX_CHANGES_PER_MINUTE + 1)]
+    assert answers == [404] * MAX_CHANGES_PER_MINUTE + [429]
 
 
 def test_credential_in_a_newer_format_is_rejected_but_kept(stage: Stage) -> None:

@@ -13,9 +13,9 @@ from typing import Any
 import pytest
 
 from tests.console.stage import HOSTILE, PLAN, RUN, Stage
-from trivet.console_backend.dispatcher import MOST_RUNNING
+from trivet.console_backend.dispatcher import MAX_RUNNING
 from trivet.model.action_table import FORMS
-from trivet.push.activity import find, names
+from trivet.push.activity import activity_ids, find
 
 SLUGS = sorted({form.slug for form in FORMS.values()})
 
@@ -33,7 +33,7 @@ def test_branch_action_records_the_user_and_the_token(stage: Stage) -> None:
 
 
 def test_viewer_cannot_run_any_action(stage: Stage) -> None:
-    before, browser = names(stage.site.activities), stage.session("vera")
+    before, browser = activity_ids(stage.site.activities), stage.session("vera")
     paths = [path for path, methods in stage.api("", "openapi.json")[1]["paths"].items() if "post" in methods]
     assert sorted(path.rpartition("/")[2] for path in paths) == SLUGS
     token = stage.token("vera")
@@ -42,7 +42,7 @@ def test_viewer_cannot_run_any_action(stage: Stage) -> None:
         assert stage.request("GET", path, None, browser)[0] == stage.request("POST", path, {}, browser)[0] == 403, path
     seen = stage.api(token, "environments/main")[1]
     assert (seen["verbs"], seen["variables"]) == ({}, None)
-    assert names(stage.site.activities) == before
+    assert activity_ids(stage.site.activities) == before
 
 
 @pytest.mark.parametrize(
@@ -105,10 +105,10 @@ def test_other_projects_are_hidden(stage: Stage) -> None:
     ],
 )
 def test_invalid_input_starts_no_activity(stage: Stage, path: str, body: Any, status: int) -> None:
-    before = names(stage.site.activities)
+    before = activity_ids(stage.site.activities)
     got, response = stage.api(stage.token("olga"), f"environments/{path}", body)
     assert (got, set(response)) == (status, {"message", "next_command"})
-    assert names(stage.site.activities) == before
+    assert activity_ids(stage.site.activities) == before
 
 
 def test_cluster_change_requires_the_current_plan_digest(stage: Stage) -> None:
@@ -166,7 +166,7 @@ def test_failure_reports_the_error_of_the_command(stage: Stage) -> None:
 def test_limits_running_activities_and_marks_a_killed_one_failed(stage: Stage) -> None:
     token, hold = stage.token("carl"), Path(stage.script / "hold-first")
     hold.touch()
-    killed, *others = (stage.api(token, "environments/feature/x/redeploy", {})[1]["id"] for _ in range(MOST_RUNNING))
+    killed, *others = (stage.api(token, "environments/feature/x/redeploy", {})[1]["id"] for _ in range(MAX_RUNNING))
     assert stage.api(token, "environments/feature/x/redeploy", {})[0] == 429
     process = find(stage.site.activities, killed).process
     assert process

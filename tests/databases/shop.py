@@ -62,9 +62,9 @@ class Shop:
 
     def ask(self, statement: str) -> list[str]:
         """The words of the result, with the application's account."""
-        return self.inside.ask("database", statement).split()
+        return self.inside.query("database", statement).split()
 
-    def load(self, dump: bytes | str | IO[bytes], **options: bool) -> load.Loaded:
+    def load(self, dump: bytes | str | IO[bytes], **options: bool) -> load.LoadResult:
         dump = dump.encode() if isinstance(dump, str) else dump
         stream = io.BytesIO(dump) if isinstance(dump, bytes) else dump
         return load.Load(self.inside, "database", "old.sql", **options).run(stream, lambda _count: None)

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from tests.databases.conftest import Begin, Scratch
-from trivet.changes.sync.exchange import Contents, contents_question, exchange
+from trivet.changes.sync.exchange import Contents, contents_query, exchange
 from trivet.changes.sync.prefix import with_prefixes
-from trivet.changes.sync.preserved_data import settings
-from trivet.changes.sync.sanitize import check_addresses, clean, schema_of
+from trivet.changes.sync.preserved_data import settings_sql
+from trivet.changes.sync.sanitize import check_addresses, sanitize, schema_of
 from trivet.changes.sync.schema import broken_views
 from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import InputError
@@ -49,7 +49,7 @@ def test_nobodys_address_is_left_in_any_table(begin: Begin, tmp_path: Path) -> N
     with pytest.raises(InputError) as refused:
         check_addresses(Scratch(server), "data", rules)
     assert all(f"{table}.email" in refused.value.message for table in TABLES)
-    clean(Scratch(server), "data", rules, print)
+    sanitize(Scratch(server), "data", rules, print)
     check_addresses(Scratch(server), "data", rules)
     # What goes to the target.
     assert "ben.real" not in server.dumped("data")
@@ -61,7 +61,7 @@ def test_every_kind_of_table_changes_places(begin: Begin) -> None:
     server.ask(
         "CREATE DATABASE away; CREATE DATABASE serving; CREATE TABLE serving.old (id INT) WITH SYSTEM VERSIONING"
     )
-    old, new = (Contents.read(server.ask(contents_question(name))) for name in ("serving", "data"))
+    old, new = (Contents.read(server.ask(contents_query(name))) for name in ("serving", "data"))
     server.ask(exchange("serving", old, "away", new.tables, "data"))
     assert set(server.ask("SHOW TABLES FROM serving").split()) == {*TABLES, "numbers"}
     assert server.ask("SHOW TABLES FROM away").split() == ["old"]
@@ -76,7 +76,7 @@ def test_a_broken_view_of_the_target_is_in_nobodys_way(begin: Begin) -> None:
     target.load([b"CREATE TABLE new (id INT) WITH SYSTEM VERSIONING; CREATE SEQUENCE numbers;"])
     target.exchange("")
     assert server.ask("SHOW TABLES FROM shop").split() == ["new", "numbers"]
-    target.take_back()
+    target.undo_swap()
     assert server.ask("SHOW TABLES FROM shop").split() == ["a", "good"]
 
 
@@ -93,9 +93,9 @@ def test_the_preset_follows_the_table_prefix(begin: Begin, prefixes: tuple[str, 
         )
     schema = schema_of(Scratch(server), "data")
     rules = with_prefixes(preset("magento"), schema)
-    clean(Scratch(server), "data", rules, print)
+    sanitize(Scratch(server), "data", rules, print)
     check_addresses(Scratch(server), "data", rules)
-    server.ask(f"USE data; {settings(rules.settings, 'https://staging.example/', schema)}")
+    server.ask(f"USE data; {settings_sql(rules.settings, 'https://staging.example/', schema)}")
     for prefix in prefixes:
         assert f"{prefix}core_config_data" in rules.kept
         assert "https://staging.example/" in server.ask(f"SELECT value FROM data.{prefix}core_config_data")
@@ -105,4 +105,4 @@ def test_a_preset_that_matches_no_table_is_an_error(begin: Begin) -> None:
     server = begin("scratch")
     server.ask(PEOPLE)
     with pytest.raises(InputError, match="no rule matches"):
-        clean(Scratch(server), "data", preset("magento"), print)
+        sanitize(Scratch(server), "data", preset("magento"), print)

@@ -11,7 +11,7 @@ from tests.databases.conftest import Begin, Server
 from tests.databases.ugly import LARGE_ROW, SHOP, VALUES
 from trivet.node.common.errors import AgentError
 from trivet.node.services.backup import exchange as module
-from trivet.node.services.backup.exchange import exchange, load_beside
+from trivet.node.services.backup.exchange import exchange, load_copy
 
 EVERYTHING = ("--routines", "--events", "--dump-history")
 
@@ -21,7 +21,7 @@ def live(begin: Begin, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Serve
     """The live server of this node."""
     server = begin("live")
     monkeypatch.setattr(module, "MARIADB_SOCKET", server.socket)
-    monkeypatch.setattr(module, "definitions", lambda database: tmp_path / f"{database}.sql")
+    monkeypatch.setattr(module, "definitions_path", lambda database: tmp_path / f"{database}.sql")
     return server
 
 
@@ -32,7 +32,7 @@ def test_everything_of_a_database_comes_back(begin: Begin, live: Server) -> None
     live.ask("USE shop; CREATE TABLE prices (id INT) WITH SYSTEM VERSIONING; CREATE SEQUENCE numbers")
     live.ask("USE shop; CREATE TRIGGER old AFTER INSERT ON orders FOR EACH ROW SET @old = 1")
     told: list[str] = []
-    rows = load_beside(backup, "shop", [], "restored", told.append)
+    rows = load_copy(backup, "shop", [], "restored", told.append)
     assert (rows["search"], rows["prices"], rows["numbers"], rows["orders"]) == (1, 0, 0, 2)
     done = exchange("shop", "restored", "kept")
     assert done == {"tables": 11, "kept": "database kept"}
@@ -44,7 +44,7 @@ def test_a_row_as_large_as_the_server_takes_comes_back(begin: Begin, live: Serve
     backup = begin("backup", "--max-allowed-packet=1G")
     backup.ask(f"CREATE DATABASE shop; {LARGE_ROW}")
     live.ask(f"SET GLOBAL max_allowed_packet = {64 * 2**20}")
-    load_beside(backup, "shop", [], "shop", print)
+    load_copy(backup, "shop", [], "shop", print)
     assert live.ask("SELECT MD5(content) FROM shop.large") == backup.ask("SELECT MD5(content) FROM shop.large")
     assert int(live.ask("SELECT @@global.max_allowed_packet")) == 64 * 2**20
 
@@ -53,7 +53,7 @@ def test_one_table_of_any_kind_comes_back(begin: Begin, live: Server) -> None:
     backup = begin("backup")
     backup.ask(SHOP)
     for table in ("prices", "search", "numbers"):
-        load_beside(backup, "shop", [table], f"with_{table}", print)
+        load_copy(backup, "shop", [table], f"with_{table}", print)
         assert live.ask(f"SHOW TABLES FROM with_{table}").split() == [table]
     assert live.ask("SELECT COUNT(*) FROM with_prices.prices FOR SYSTEM_TIME ALL").strip() == "2"
 
@@ -82,7 +82,7 @@ def test_a_view_that_cannot_be_made_is_named(begin: Begin, live: Server) -> None
     backup.ask("CREATE DATABASE shop; USE shop; CREATE TABLE a (id INT); CREATE TABLE b (id INT)")
     backup.ask("USE shop; CREATE VIEW v AS SELECT * FROM shop.b; DROP TABLE b")
     live.ask("CREATE DATABASE shop")
-    load_beside(backup, "shop", [], "restored", print)
+    load_copy(backup, "shop", [], "restored", print)
     assert exchange("shop", "restored", "kept")["missing"] == ["view v"]
 
 
@@ -102,5 +102,5 @@ def test_a_copy_that_lacks_rows_is_refused_and_removed(
     )
     monkeypatch.setattr(module, "DUMP", (*module.DUMP, "--where=id = 1"))
     with pytest.raises(AgentError, match="sale has 1 rows instead of 2"):
-        load_beside(backup, "shop", (), "copy", print)
+        load_copy(backup, "shop", (), "copy", print)
     assert "copy" not in live.ask("SHOW DATABASES")

@@ -11,8 +11,8 @@ import pytest
 
 from tests.databases.conftest import Begin
 from trivet.node.common.errors import AgentError
-from trivet.node.services.backup.binlog_check import counts_anew, intact, lead_on
-from trivet.node.services.backup.restored import Restored
+from trivet.node.services.backup.binlog_check import continues_from, has_sequence_reset, replayable_logs
+from trivet.node.services.backup.restored import RestoredServer
 
 LATEST = float("inf")
 
@@ -36,32 +36,32 @@ def logs(begin: Begin, tmp_path: Path) -> list[Path]:
 def test_a_restore_does_not_go_on_over_lost_changes(logs: list[Path]) -> None:
     last = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(logs[0].stat().st_mtime))
     with pytest.raises(AgentError, match=rf"changes before the binary log binlog\.\d+ were lost .* by --to '{last}'"):
-        intact(logs, LATEST, print, "0-1-2")
+        replayable_logs(logs, LATEST, print, "0-1-2")
 
 
 def test_what_was_before_them_can_be_restored(logs: list[Path]) -> None:
-    assert intact(logs, logs[0].stat().st_mtime - 1, print, "0-1-2") == logs[:2]
+    assert replayable_logs(logs, logs[0].stat().st_mtime - 1, print, "0-1-2") == logs[:2]
 
 
 def test_logs_that_begin_after_the_backup_are_refused(logs: list[Path]) -> None:
     with pytest.raises(AgentError, match="the binary logs begin after the backup"):
-        intact(logs[1:], LATEST, print, "0-1-2")
-    assert intact(logs[:2], LATEST, print, "0-1-2") == logs[:2]
+        replayable_logs(logs[1:], LATEST, print, "0-1-2")
+    assert replayable_logs(logs[:2], LATEST, print, "0-1-2") == logs[:2]
 
 
 def test_what_the_backup_has_is_not_missed(logs: list[Path]) -> None:
-    assert intact(logs, LATEST, print, "0-1-14") == logs
+    assert replayable_logs(logs, LATEST, print, "0-1-14") == logs
 
 
 def test_a_node_knows_whether_its_logs_go_on_from_a_backup(logs: list[Path]) -> None:
-    assert lead_on(logs[:2], "0-1-2") and lead_on(logs, "0-1-14")
-    assert not lead_on(logs, "0-1-2")
+    assert continues_from(logs[:2], "0-1-2") and continues_from(logs, "0-1-14")
+    assert not continues_from(logs, "0-1-2")
     # After a whole copy, also where the cluster counted in another domain at the time of the backup.
-    assert not lead_on(logs[1:2], "0-1-2") and not lead_on(logs[1:2], "1-1-2")
+    assert not continues_from(logs[1:2], "0-1-2") and not continues_from(logs[1:2], "1-1-2")
 
 
 def test_logs_need_no_changes_that_the_node_of_the_backup_made_alone(logs: list[Path], tmp_path: Path) -> None:
-    server = Restored(tmp_path / "server")
+    server = RestoredServer(tmp_path / "server")
     server.ask("DELETE FROM s.t")
     server.replay(logs, "0-1-2,1001-1-3", LATEST)
     assert server.ask("SELECT COUNT(*) FROM s.t").strip() == "4"
@@ -70,7 +70,7 @@ def test_logs_need_no_changes_that_the_node_of_the_backup_made_alone(logs: list[
 
 def test_logs_that_count_from_one_after_the_backup_are_found_out(logs: list[Path]) -> None:
     before, after = time.time() - 3600, time.time()
-    assert counts_anew(logs, "1-1-500", before) and counts_anew(logs, "0-1-500", before)
-    assert not counts_anew(logs, "0-1-2", after), "the cluster's own first change"
-    assert not counts_anew(logs, "1001-1-3", before), "the cluster had not counted yet"
-    assert not counts_anew(logs[1:], "0-1-2", before)
+    assert has_sequence_reset(logs, "1-1-500", before) and has_sequence_reset(logs, "0-1-500", before)
+    assert not has_sequence_reset(logs, "0-1-2", after), "the cluster's own first change"
+    assert not has_sequence_reset(logs, "1001-1-3", before), "the cluster had not counted yet"
+    assert not has_sequence_reset(logs[1:], "0-1-2", before)

@@ -19,7 +19,7 @@ from trivet.machines.app_access import application as inside
 from trivet.machines.app_access.application import ApplicationClient
 from trivet.machines.remote import NodeCommand
 from trivet.operations import magento
-from trivet.operations.upload import Uploaded, upload
+from trivet.operations.upload import UploadResult, upload
 
 
 @pytest.fixture
@@ -59,20 +59,20 @@ def test_keys_and_domains_follow(shop: Shop, tmp_path: Path, monkeypatch: pytest
 
     vault: list[str] = []
     monkeypatch.setattr(magento, "set_variable", lambda _where, _name, value, **_options: vault.append(value))
-    file, installed = tmp_path / magento.FILE, f"<?php return ['crypt' => ['key' => '{'0' * 32}']];"
+    file, installed = tmp_path / magento.ENV_PHP, f"<?php return ['crypt' => ['key' => '{'0' * 32}']];"
     file.parent.mkdir(parents=True)
     file.write_text(installed)
     file.chmod(0o640)
     assert magento.check_keys(shop.inside).unreadable == ("payment/a (default 0)", "payment/b (default 0)")
     with pytest.raises(InputError, match="do not open 2 of 2"):
-        magento.exchange_keys(shop.inside, [SECOND, FIRST], force=False)
+        magento.replace_keys(shop.inside, [SECOND, FIRST], force=False)
     assert file.read_text() == installed and not vault
-    done = magento.exchange_keys(shop.inside, [FIRST, SECOND], force=False)
+    done = magento.replace_keys(shop.inside, [FIRST, SECOND], force=False)
     assert (tmp_path / done.kept).read_text() == installed and file.stat().st_mode & 0o777 == 0o640
-    assert magento.check_keys(shop.inside) == magento.Keys(2, 2) and vault == [f"{FIRST}\n{SECOND}"]
-    assert not magento.exchange_keys(shop.inside, [FIRST, SECOND], force=False).kept
+    assert magento.check_keys(shop.inside) == magento.EncryptionKeys(2, 2) and vault == [f"{FIRST}\n{SECOND}"]
+    assert not magento.replace_keys(shop.inside, [FIRST, SECOND], force=False).kept
     with pytest.raises(InputError, match="such as payment/b"):
-        magento.exchange_keys(shop.inside, [FIRST], force=False)
+        magento.replace_keys(shop.inside, [FIRST], force=False)
 
 
 def test_media_are_sent_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -94,13 +94,13 @@ def test_media_are_sent_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
     monkeypatch.chdir(tmp_path)
     there = ApplicationClient(environment(), environment().nodes[0], "shop-0", {target.name: True}, {})
 
-    def again() -> Uploaded:
+    def again() -> UploadResult:
         return upload(there, target.name, Path(source.name), ["/cache"], str)
 
-    assert [again(), again()] == [Uploaded(8, 8), Uploaded(8, 0)]
+    assert [again(), again()] == [UploadResult(8, 8), UploadResult(8, 0)]
     assert {str(path.relative_to(target)) for path in target.rglob("*") if path.is_file()} == {*names, "theirs"}
     (source / "a b").write_text("two")
-    assert again() == Uploaded(8, 1) and (target / "a b").read_text() == "two"
+    assert again() == UploadResult(8, 1) and (target / "a b").read_text() == "two"
     away = NodeCommand(("sh", "-c", "echo Connection refused >&2; exit 255", ""))
     monkeypatch.setattr(inside, "node_command", lambda *_words, **_options: away)
     with pytest.raises(RemoteError, match="of node-1: Connection refused"):

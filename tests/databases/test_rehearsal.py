@@ -70,9 +70,9 @@ def test_each_change_is_told_as_what_it_is(live, folder):
 def test_rows_count_where_they_are_read(live, folder, monkeypatch):
     fill(live, "large", 10_000)
     live.ask("ANALYZE TABLE large")
-    timed = rehearsal._timed
+    timed = rehearsal._time_statement
     monkeypatch.setattr(rehearsal, "SAMPLE_ROWS", 100)
-    monkeypatch.setattr(rehearsal, "_timed", lambda *words: timed(*words) and 1.0)
+    monkeypatch.setattr(rehearsal, "_time_statement", lambda *words: timed(*words) and 1.0)
     statements = [Statement("large", f"ALTER TABLE large ADD {text}") for text in ("COLUMN n INT", "INDEX (n)")]
     column, key = rehearsal.rehearse(statements, live, folder)
     assert (column.seconds, key.seconds) == (1.0, pytest.approx(200, rel=0.3))

@@ -27,7 +27,7 @@ import pytest
 from tests.failures.commands import healthy, incus, on, trivet
 from tests.templates.edge import UNVERIFIED, Answer, load, until
 from trivet.api import load_environment, measured
-from trivet.node.services.cache.relay import BEHIND_SECONDS, REPEAT_SECONDS
+from trivet.node.services.cache.relay import DOWNSTREAM_DELAY_SECONDS, REPEAT_SECONDS
 
 LAB = os.environ.get("TRIVET_EDGE_LAB", "")
 SECONDS = float(os.environ.get("TRIVET_EDGE_SECONDS", "3600"))
@@ -83,7 +83,7 @@ class Magento:
             # From when a page is asked for: the time in which the new one is made is not that of an old one.
             while (asked := time.monotonic()) and title not in self.get(self.path, gateway).text:
                 old = asked - saved
-                assert old < REPEAT_SECONDS[0] + BEHIND_SECONDS
+                assert old < REPEAT_SECONDS[0] + DOWNSTREAM_DELAY_SECONDS
                 time.sleep(0.1)
         return round(old, 1)
 

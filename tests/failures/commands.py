@@ -14,10 +14,10 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from trivet.api import Environment, measured
-from trivet.changes.report.summary import customers
-from trivet.operations.load_test import PATIENCE_SECONDS
+from trivet.changes.report.summary import summarize_probe
+from trivet.operations.load_test import REQUEST_TIMEOUT_SECONDS
 from trivet.probe import ProbeReport
-from trivet.results import ResultKind, leave
+from trivet.results import ResultKind, save_results
 
 RATE = 50.0
 """Requests per second beside every change."""
@@ -109,7 +109,9 @@ class Run:
         return code
 
 
-def measure(environment: Environment, work: Callable[[], None], patience: float = PATIENCE_SECONDS) -> ProbeReport:
+def measure(
+    environment: Environment, work: Callable[[], None], patience: float = REQUEST_TIMEOUT_SECONDS
+) -> ProbeReport:
     """Do something while the probe asks all gateway addresses, and have its report.
 
     Args:
@@ -121,7 +123,7 @@ def measure(environment: Environment, work: Callable[[], None], patience: float 
 
 def record(what: str, report: ProbeReport) -> None:
     """Keep the figures of a scenario, where $TRIVET_RESULTS names a folder."""
-    leave(ResultKind.BROKEN_CHANGE, {"what": what, **customers(report)})
+    save_results(ResultKind.BROKEN_CHANGE, {"what": what, **summarize_probe(report)})
 
 
 def sizes(env: str) -> set[tuple[int, int]]:

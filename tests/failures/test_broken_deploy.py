@@ -12,7 +12,7 @@ from tests.failures.commands import Run, healthy, measure, record
 from tests.failures.projects import change_page, change_schema, leaves_nothing, serving
 from trivet.api import Environment
 from trivet.machines.lab import LabState
-from trivet.operations.deploy import PATIENCE_SECONDS
+from trivet.operations.deploy import DEPLOY_TIMEOUT_SECONDS
 
 TAKEN_BACK_IN = ("ship", "prepare")
 """Nothing can be seen of it there, and what it runs with is known to its runner alone."""
@@ -53,7 +53,7 @@ def test_a_killed_runner_of_a_deploy_is_gone_on_with(
             leaves_nothing(lab)
 
     # Who waits for a runner that is dead waits until somebody goes on.
-    report = measure(environment, work, PATIENCE_SECONDS)
+    report = measure(environment, work, DEPLOY_TIMEOUT_SECONDS)
     record(f"runner of a deploy killed in every step{', requests wait' if held else ''}", report)
     assert report.total.failures == 0, report.failures
     assert report.orders is not None and report.orders.found == report.orders.acknowledged > 0

@@ -14,9 +14,9 @@ import pytest
 
 from tests.failures.commands import Run, healthy, incus, measure, on, record, sizes
 from trivet.api import Environment
-from trivet.chaos.injector import LabGround
+from trivet.chaos.injector import LabFaultInjector
 from trivet.machines.lab import LabState
-from trivet.node.specs.contract import SettingValues
+from trivet.node.specs.service_spec import SettingValues
 from trivet.probe import ProbeReport
 
 NETWORK_LOST_SECONDS = 60
@@ -128,10 +128,10 @@ def test_a_state_transfer_a_full_disk_and_a_lost_network(environment: Environmen
 
     def has_no_room(run: Run) -> None:
         node = run.until("step begins", step="start")["node"]
-        LabGround(lab, SettingValues()).limit_disk(node, ROOM_MIB)
+        LabFaultInjector(lab, SettingValues()).limit_disk(node, ROOM_MIB)
         assert "quota exceeded" in on(node, "dd if=/dev/zero of=/ballast bs=1M count=4096 2>&1; true")
         halted(run, node, "start", "quota exceeded")
-        LabGround(lab, SettingValues()).limit_disk(node, None)
+        LabFaultInjector(lab, SettingValues()).limit_disk(node, None)
         on(node, "rm -f /ballast")
 
     def loses_its_network(run: Run) -> None:

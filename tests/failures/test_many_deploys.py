@@ -14,7 +14,7 @@ from tests.failures.projects import change_page, change_schema, leaves_nothing, 
 from tests.labs import wait_until_healthy
 from trivet.api import Environment
 from trivet.machines.lab import LabState
-from trivet.operations.deploy import PATIENCE_SECONDS
+from trivet.operations.deploy import DEPLOY_TIMEOUT_SECONDS
 
 DEPLOYS = 10
 KEPT = 6
@@ -46,7 +46,7 @@ def test_ten_deploys_in_a_row_fail_nobody(environment: Environment, lab: LabStat
             held.append(done["held_seconds"] or 0.0)
             assert serving(lab) == {done["instance"]}
 
-    report = measure(environment, work, PATIENCE_SECONDS)
+    report = measure(environment, work, DEPLOY_TIMEOUT_SECONDS)
     record(f"{DEPLOYS} deploys in a row {'with' if schema else 'without'} a schema change", report)
     assert report.total.failures == 0, report.failures
     assert report.orders is not None and report.orders.found == report.orders.acknowledged > 0

@@ -16,7 +16,7 @@ from tests.metrics.traffic import clear_alerts, with_slow_pages
 from trivet.api import load_environment
 from trivet.machines.lab import LabState
 from trivet.model import Environment
-from trivet.operations.demo_project import shop_for
+from trivet.operations.demo_project import copy_demo_shop
 
 pytest.register_assert_rewrite("tests.console.browsing")
 
@@ -31,7 +31,7 @@ def lab() -> Iterator[LabState]:
 def environment(lab: LabState, tmp_path_factory: pytest.TempPathFactory) -> Environment:
     """The lab, whose shop uses Solr and has slow and broken pages. It keeps the alerts from this deploy on."""
     clear_alerts(loaded := load_environment(lab.name))
-    shop = with_slow_pages(with_solr(shop_for(lab.release, tmp_path_factory.mktemp("project") / "shop")))
+    shop = with_slow_pages(with_solr(copy_demo_shop(lab.release, tmp_path_factory.mktemp("project") / "shop")))
     trivet("deploy", lab.name, str(shop), "--yes")
     return loaded
 

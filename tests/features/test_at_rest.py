@@ -18,8 +18,8 @@ from tests.metrics.traffic import alerts, clear_alerts, eventually, get
 from trivet.api import converge, load_environment
 from trivet.machines.lab import LabState
 from trivet.model import Environment
-from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.registry import settings_of
+from trivet.node.specs.service_spec import SettingValues
 from trivet.node.specs.solr import UNIT
 from trivet.operations.metrics import errors, metrics, trace
 

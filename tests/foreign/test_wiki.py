@@ -19,11 +19,11 @@ from tests.failures.commands import healthy, on
 from tests.foreign.client import Wiki, picture
 from trivet.api import Environment, measured
 from trivet.changes.deploy import DeployReport, Deploys, Source
-from trivet.changes.report.summary import customers
+from trivet.changes.report.summary import summarize_probe
 from trivet.machines.lab import LabState
-from trivet.operations.deploy import PATIENCE_SECONDS, ready
+from trivet.operations.deploy import DEPLOY_TIMEOUT_SECONDS, build_and_plan
 from trivet.probe import ProbeReport
-from trivet.results import ResultKind, leave
+from trivet.results import ResultKind, save_results
 
 RATE = 4.0
 """Requests per second: a page of MediaWiki costs the only core of the node a tenth of a second."""
@@ -42,7 +42,7 @@ def edit(path: Path, before: str, after: str) -> None:
 
 def deploy(environment: Environment, project: Path, listener: Callable[[Any], None] = print) -> DeployReport:
     described = environment.description
-    with Deploys(described, listener) as deploys, ready(described, deploys, Source(project), print) as made:
+    with Deploys(described, listener) as deploys, build_and_plan(described, deploys, Source(project), print) as made:
         return deploys.apply(made.plan, made.composed, made.release)
 
 
@@ -55,8 +55,8 @@ def under_load(
     environment: Environment, what: str, work: Callable[[Callable[[Any], None]], DeployReport]
 ) -> tuple[ProbeReport, DeployReport]:
     """Change the release with the probe beside it, and lose no request."""
-    report, done = measured(environment.description, RATE, work, patience=PATIENCE_SECONDS, listener=print)
-    leave(ResultKind.CHANGE, {"what": what, "held_seconds": done.held_seconds, **customers(report)})
+    report, done = measured(environment.description, RATE, work, patience=DEPLOY_TIMEOUT_SECONDS, listener=print)
+    save_results(ResultKind.CHANGE, {"what": what, "held_seconds": done.held_seconds, **summarize_probe(report)})
     assert report.total.failures == 0, report.failures
     assert report.total.requests > 0
     return report, done

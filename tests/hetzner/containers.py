@@ -15,7 +15,7 @@ from pathlib import Path
 from tests.hetzner.ground import Ground
 from tests.hetzner.offer import Data
 from trivet.containers import GridNode, image, instances, machine
-from trivet.containers.shell import attempt, run
+from trivet.containers.shell import run, run_unchecked
 from trivet.containers.state import free_index, taken_indices
 from trivet.machines.lab import Lab, LabState, grid_of, package_cache
 from trivet.machines.lab.balancer import balancer_configuration, balancer_of, ensure_balancer
@@ -74,16 +74,16 @@ class Containers(Ground):
 
     def left(self) -> list[str]:
         """Containers and volumes that there are."""
-        containers = [name for name, instance in instances.listed().items() if instance.grid == self.lab.name]
+        containers = [name for name, instance in instances.list_instances().items() if instance.grid == self.lab.name]
         return containers + [file.name for file in self.lab.directory.glob("*.volume")]
 
     def take_down(self) -> None:
-        for name, instance in instances.listed().items():
+        for name, instance in instances.list_instances().items():
             if instance.grid == self.lab.name:
                 instances.delete(name)
         for file in self.lab.directory.glob("*.volume"):
             _remove_disk(file)
-        attempt(["nft", "delete", "table", "ip", self._table])
+        run_unchecked(["nft", "delete", "table", "ip", self._table])
         Lab(self.lab.name).down()
         Lab(self.private.name).down()
 
@@ -98,7 +98,7 @@ class Containers(Ground):
         name, address = self.instance(server), server["public_net"]["ipv4"]["ip"]
         release = next(name for name, one in debian.RELEASES.items() if one.version == server["image"]["os_version"])
         files = {
-            **package_cache.files(self.lab.host_address),
+            **package_cache.client_files(self.lab.host_address),
             "/etc/hostname": f"{server['name']}\n",
             "/etc/hosts": f"127.0.0.1 localhost\n127.0.1.1 {server['name']}\n",
             "/etc/systemd/system/mounts.service": MOUNTS,
@@ -121,7 +121,7 @@ class Containers(Ground):
     def start(self, server: Data) -> None:
         # A cloud says that a server runs when it has power, whether or not SSH answers by then.
         name = self.instance(server)
-        if instances.listed()[name].state != "Running":
+        if instances.list_instances()[name].state != "Running":
             run(["incus", "start", name], timeout=300)
 
     def stop(self, server: Data) -> None:
@@ -137,7 +137,7 @@ class Containers(Ground):
         before = run(["incus", "file", "pull", f"{name}/etc/network/interfaces", "-"])
         more = PRIVATE.format(interface=INTERFACE, address=address, network=self.private.subnet)
         _push(name, "/etc/network/interfaces", f"{before}\n{more}")
-        if instances.listed()[name].state == "Running":
+        if instances.list_instances()[name].state == "Running":
             run(["incus", "exec", name, "--", "ifup", INTERFACE])
 
     def make_volume(self, volume: Data) -> None:
@@ -168,7 +168,9 @@ class Containers(Ground):
         )
         with self._balancing:
             # Hetzner routes its networks. On a bridge a new server's address would lead to the old card for 8 s.
-            attempt(["incus", "exec", balancer_of(self.lab).name, "--", "ip", "neighbour", "flush", "dev", INTERFACE])
+            run_unchecked(
+                ["incus", "exec", balancer_of(self.lab).name, "--", "ip", "neighbour", "flush", "dev", INTERFACE]
+            )
             ensure_balancer(self.lab, configuration)
 
     def remove_balancer(self, balancer: Data) -> None:
@@ -183,7 +185,7 @@ class Containers(Ground):
 
     def healthy_targets(self) -> set[tuple[int, str]]:
         """The ports of the balancer with the addresses that it sends to now."""
-        said = attempt(["incus", "exec", balancer_of(self.lab).name, "--", "python3", "-c", STATISTICS]).stdout
+        said = run_unchecked(["incus", "exec", balancer_of(self.lab).name, "--", "python3", "-c", STATISTICS]).stdout
         rows = [line.split(",") for line in said.splitlines() if line.startswith("port_")]
         self._healthy = {(int(row[0].removeprefix("port_")), row[1]) for row in rows if row[17] == "UP"}
         return self._healthy

@@ -19,7 +19,7 @@ from tests.failures.commands import on
 from tests.push.clones import Clone
 from trivet.machines.ansible.settings import vault_password_file
 from trivet.machines.lab import LabState
-from trivet.operations.demo_project import shop_for
+from trivet.operations.demo_project import copy_demo_shop
 from trivet.paths import collection_root, labs_directory
 
 NAME = os.environ.get("TRIVET_INSTALLED_LAB", "installed")
@@ -66,7 +66,7 @@ def lab(operator: Operator) -> LabState:
 
 
 def goes_live(lab: LabState, folder: Path, words: str) -> None:
-    clone = Clone(lab, shop_for(RELEASE, folder / "shop"))
+    clone = Clone(lab, copy_demo_shop(RELEASE, folder / "shop"))
     clone.git("init", "--quiet", "-b", "production")
     (clone.folder / "pub" / "installed.txt").write_text(words)
     clone.commit()

@@ -26,7 +26,7 @@ from trivet.api import load_environment
 from trivet.containers.machine import install_packages
 from trivet.containers.state import FILE as STATE_FILE
 from trivet.machines.lab import LabState
-from trivet.operations.new_inventory import Kind
+from trivet.operations.new_inventory import EnvironmentKind
 from trivet.operations.project_lab import DOMAIN, build_variables, check_before_lab
 from trivet.paths import labs_directory
 from trivet.release.project import check
@@ -155,7 +155,7 @@ class ShopLab:
 
 @contextmanager
 def shop_lab(
-    default_name: str, project: Path, kind: Kind, folder: Path, *, suffix: str = "", grid: bool = False
+    default_name: str, project: Path, kind: EnvironmentKind, folder: Path, *, suffix: str = "", grid: bool = False
 ) -> Iterator[ShopLab]:
     """Create a lab and remove it afterwards; or reuse and keep the one that TRIVET_MAGENTO_LAB names.
 
@@ -183,7 +183,7 @@ def shop_lab(
         yield lab
 
 
-def _write_inventory(like: Path, project: Path, kind: Kind, stack: ExitStack) -> None:
+def _write_inventory(like: Path, project: Path, kind: EnvironmentKind, stack: ExitStack) -> None:
     """Run ``trivet init --project``, and replace preset sources by the local repository where that has the version."""
     # The lab replaces these addresses, and nothing connects to them.
     addresses = [(f"--node=192.0.2.1{node}", f"--gateway=192.0.2.2{node}") for node in range(1, kind.node_count + 1)]

@@ -21,7 +21,7 @@ from tests.deploying import edit
 from tests.magento.lab import ADMINISTRATOR, DOMAIN, ShopLab, shop_lab, trivet, wait_for
 from trivet.api import load_environment
 from trivet.node.specs.magento import CONFIG_FILE
-from trivet.operations.new_inventory import Kind
+from trivet.operations.new_inventory import EnvironmentKind
 from trivet.operations.sample_products import SampleProduct, add_sample_products
 from trivet.probe.workloads.magento import ADDRESS
 from trivet.release.build.verbatim import _has_scripts
@@ -30,7 +30,7 @@ from trivet.release.project.nodejs import uses_nodejs
 
 HERE = Path(__file__).parent
 MODULE, TABLE = "app/code/Trivet/Acceptance", "trivet_acceptance"
-GATEWAYS = range(Kind.PRODUCTION.node_count)
+GATEWAYS = range(EnvironmentKind.PRODUCTION.node_count)
 ADMIN_PAGE = f"/{ADMINISTRATOR['ADMIN_URL']}/"
 OPERATION_COMPLETE, OPERATION_OPEN = 1, 4
 ADMIN_TOKEN = r"""
@@ -75,7 +75,7 @@ def root_of(repository: Path) -> Path:
 @pytest.fixture(scope="module")
 def lab(project: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopLab]:
     """With the shop installed."""
-    with shop_lab("magento", project, Kind.PRODUCTION, tmp_path_factory.mktemp("inventory")) as lab:
+    with shop_lab("magento", project, EnvironmentKind.PRODUCTION, tmp_path_factory.mktemp("inventory")) as lab:
         if lab.is_live():
             for number in range(1, count(lab, "patch") + 1):
                 add_schema_change(lab, number)

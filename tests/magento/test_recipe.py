@@ -17,7 +17,7 @@ from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
 from tests.deploying import edit
 from tests.failures.commands import on
 from tests.magento.lab import ADMINISTRATOR, DOMAIN, Result, ShopLab, shop_lab, trivet, wait_for
-from trivet.operations.new_inventory import Kind
+from trivet.operations.new_inventory import EnvironmentKind
 
 MODULE = "app/code/Acme/Shop"
 INSTALL, UPGRADE, IMPORT, STATIC = "setup:install", "setup:upgrade", "app:config:import", "setup:static-content:deploy"
@@ -27,7 +27,7 @@ BUILD_HOOK = "Executing build hook"
 
 @pytest.fixture(scope="module")
 def lab(stand_in: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopLab]:
-    with shop_lab("recipe", stand_in, Kind.INTEGRATION, tmp_path_factory.mktemp("inventory")) as created:
+    with shop_lab("recipe", stand_in, EnvironmentKind.INTEGRATION, tmp_path_factory.mktemp("inventory")) as created:
         yield created
 
 

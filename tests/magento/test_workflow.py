@@ -17,8 +17,8 @@ from tests.failures.commands import incus, on
 from tests.magento.lab import DOMAIN, ShopLab, shop_lab, trivet
 from tests.push.clones import Clone
 from trivet.api import load_environment, measured
-from trivet.operations.deploy import PATIENCE_SECONDS
-from trivet.operations.new_inventory import Kind
+from trivet.operations.deploy import DEPLOY_TIMEOUT_SECONDS
+from trivet.operations.new_inventory import EnvironmentKind
 
 pytestmark = pytest.mark.piece(number=3)
 
@@ -35,7 +35,9 @@ def require_php(project: Path, old: str, new: str) -> None:
 def lab(stand_in: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopLab]:
     """Debian 13, for a shop whose lock file requires PHP 8.2 and the extension gmp."""
     require_php(stand_in, '"~8.3.0||~8.4.0"', '"~8.2.0", "ext-gmp": "*"')
-    with shop_lab("workflow", stand_in, Kind.PRODUCTION, tmp_path_factory.mktemp("inventory"), grid=True) as created:
+    with shop_lab(
+        "workflow", stand_in, EnvironmentKind.PRODUCTION, tmp_path_factory.mktemp("inventory"), grid=True
+    ) as created:
         yield created
 
 
@@ -61,7 +63,9 @@ def assert_every_node_runs(lab: ShopLab, version: str) -> None:
 
 def assert_no_request_fails(lab: ShopLab, change: Callable[[], object]) -> None:
     environment = load_environment(lab.name)
-    report, _ = measured(environment, RATE, lambda _listener: change(), contract="pages", patience=PATIENCE_SECONDS)
+    report, _ = measured(
+        environment, RATE, lambda _listener: change(), contract="pages", patience=DEPLOY_TIMEOUT_SECONDS
+    )
     print(f"{report.total.failures} of {report.total.requests} requests failed")
     assert report.total.requests > 0 and report.total.failures == 0, report.failures
 
@@ -94,7 +98,7 @@ def test_a_sync_brings_the_data_and_imports_the_configuration_of_the_target(lab:
     (lab.project / ".trivet").mkdir()
     (lab.project / ".trivet/cleaning.yaml").write_text("like: magento\n")
     lab.sql("INSERT INTO sales_order VALUES (4711)")
-    with shop_lab("workflow", lab.project, Kind.INTEGRATION, tmp_path, suffix="-to") as target:
+    with shop_lab("workflow", lab.project, EnvironmentKind.INTEGRATION, tmp_path, suffix="-to") as target:
         target.deploy()
         before = target.request("/").json()
         trivet("sync", target.name, "--from", lab.name, "--database", "--media", "--project", lab.project, "--yes")

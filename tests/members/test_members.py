@@ -74,7 +74,7 @@ def test_an_evacuated_machine_has_no_environment_left(site: Site) -> None:
     assert home not in {site.machine(name) for name in BRANCHES}
     assert {name: site.page(site.info(name)["host"]) for name in pages} == pages
     assert "kept" in site.trivet("environment", "snapshot", "list", "main")
-    assert "trivet-main-" not in site.on(home, "project", "list", "--format", "csv")
+    assert "trivet-main-" not in site.ssh_command(home, "project", "list", "--format", "csv")
     site.trivet("grid", "restore", home)
     assert site.states()[home] == "up"
 
@@ -113,7 +113,7 @@ def test_a_lost_machine_takes_no_other_along(site: Site) -> None:
         incus("start", home)
         until(lambda: site.states()[home] != "lost", 120)
     site.trivet("grid", "restore", home)
-    assert f"trivet-{lost}-" not in site.on(home, "project", "list", "--format", "csv")
+    assert f"trivet-{lost}-" not in site.ssh_command(home, "project", "list", "--format", "csv")
 
 
 def test_a_machine_that_comes_back_starts_its_environments(site: Site) -> None:
@@ -128,5 +128,7 @@ def test_nothing_of_a_branch_stays_behind(site: Site) -> None:
     for name in ("near", "far"):
         site.trivet("environment", "delete", name, "--yes")
     for machine in site.machines:
-        said = site.on(machine, "project", "list", "--format", "csv") + site.on(machine, "network", "list")
+        said = site.ssh_command(machine, "project", "list", "--format", "csv") + site.ssh_command(
+            machine, "network", "list"
+        )
         assert not [line for line in said.splitlines() if "near-" in line or "far-" in line]

@@ -19,7 +19,7 @@ from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.secrets import read_vault, secrets_file, write_vault
 from trivet.machines.lab import LabState
 from trivet.paths import labs_directory
-from trivet.results import ResultKind, leave
+from trivet.results import ResultKind, save_results
 
 RATE = 25.0
 COST_SECONDS = 60
@@ -119,7 +119,7 @@ def test_it_costs_less_than_twice_the_processor_time(lab: LabState, without: dic
     found = cost(lab)
     more = {f"{name}_ratio": round(found[name] / without[name], 2) for name in found}
     told = {f"{name}_without": value for name, value in without.items()}
-    leave(ResultKind.MESH, {**told, **{f"{name}_with": value for name, value in found.items()}, **more})
+    save_results(ResultKind.MESH, {**told, **{f"{name}_with": value for name, value in found.items()}, **more})
     assert more["cpu_ms_per_request_ratio"] < 2
 
 

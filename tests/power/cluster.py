@@ -16,7 +16,7 @@ from tests.power.machine import Machine, network, within
 from tests.templates.conftest import Environment
 from trivet.containers.shell import run
 from trivet.node.health.config import NODE_FILE, Member
-from trivet.node.services.database.election import MemberReport, Outcome, elect, recovers_itself
+from trivet.node.services.database.election import MemberReport, Outcome, can_auto_recover, elect
 
 SMALL = {"database_buffer_pool_mib": 32, "database_gcache_mib": 16, "database_redo_log_mib": 16}
 SHOP = """
@@ -66,7 +66,7 @@ class Cluster:
         Args:
             by_election: as when the members of the saved view do not find each other.
         """
-        if not by_election and recovers_itself(self.members, self._reports()):
+        if not by_election and can_auto_recover(self.members, self._reports()):
             self.each("start")
             end = time.monotonic() + BY_ITSELF_SECONDS
             while time.monotonic() < end:

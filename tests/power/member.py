@@ -19,9 +19,9 @@ from trivet.node.health.config import MARIADB_DIRECTORY, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.backup import binary_logs, make, restore
 from trivet.node.services.backup.catalogue import LATEST
+from trivet.node.services.backup.repository import Repository
 from trivet.node.services.backup.settings import Settings
-from trivet.node.services.backup.shared_state import Notes
-from trivet.node.services.backup.store import Store
+from trivet.node.services.backup.shared_state import BackupState
 from trivet.node.services.database import collect, command, server
 from trivet.node.services.database.election import MemberReport
 from trivet.node.specs.backup import DIRECTORY
@@ -65,11 +65,13 @@ def sql(statements: str) -> str:
 def report() -> dict[str, Any]:
     unit = "active" if servers and servers[-1].poll() is None else "inactive"
     try:
-        values, error = collect.parse_values(server.ask(collect._QUERY, Deadline(5))), None
+        values, error = collect.parse_values(server.run_sql(collect._QUERY, Deadline(5))), None
     except NoAnswer as problem:
         values, error = {}, str(problem)
-    facts = collect.facts_of(values, collect.saved_state(SAVED), unit, collect.state_transfer(), error=error)
-    return command.report_of(NODE.name, facts).to_dict()
+    facts = collect.build_facts(
+        values, collect.read_grastate(SAVED), unit, collect.running_state_transfer(), error=error
+    )
+    return command.build_report(NODE.name, facts).to_dict()
 
 
 def kill() -> None:
@@ -80,7 +82,7 @@ def kill() -> None:
 
 def settle() -> None:
     kill()
-    command.recover()
+    command.recover_position()
 
 
 def bootstrap() -> None:
@@ -99,22 +101,24 @@ def order(first: int, count: int, pause_seconds: float) -> None:
 
 
 def back_up() -> None:
-    Store(SETTINGS).ensure()
-    make.make(NODE, SETTINGS, "", "test", lambda _line: None)
+    Repository(SETTINGS).ensure()
+    make.create_backup(NODE, SETTINGS, "", "test", lambda _line: None)
 
 
 def ship() -> dict[str, object]:
-    return binary_logs.ship(NODE.name, Store(SETTINGS), Notes(NODE))
+    return binary_logs.ship(NODE.name, Repository(SETTINGS), BackupState(NODE))
 
 
 def gap() -> bool:
-    return Notes(NODE).gap()
+    return BackupState(NODE).has_log_gap()
 
 
 def restored(statement: str) -> str:
     """The answer of a database that was restored up to the last change in the store."""
-    store = Store(SETTINGS)
-    with restore.database_of(NODE, store, restore.chosen(store, "", LATEST), LATEST, lambda _line: None) as database:
+    store = Repository(SETTINGS)
+    with restore.restored_server(
+        NODE, store, restore.select_backup(store, "", LATEST), LATEST, lambda _line: None
+    ) as database:
         return database.ask(statement)
 
 

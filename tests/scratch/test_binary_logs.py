@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import trivet
-from trivet.machines.scratch import EXCHANGE, ScratchDatabase, image_of, scratch_database
+from trivet.machines.scratch import EXCHANGE, ScratchDatabase, scratch_database, scratch_image
 from trivet.node.agent import archive
 
 SERVER = """
@@ -40,7 +40,7 @@ import json, shutil, sys
 from pathlib import Path
 sys.path.insert(0, "{EXCHANGE}/agent.pyz")
 from trivet.node.common.errors import AgentError
-from trivet.node.services.backup.binlog_check import intact
+from trivet.node.services.backup.binlog_check import replayable_logs as intact
 copies = Path("/tmp/copies")
 shutil.rmtree(copies, ignore_errors=True)
 copies.mkdir()
@@ -60,7 +60,7 @@ FLIP = "data = bytearray(logs[1].read_bytes()); data[-200] ^= 1; logs[1].write_b
 @pytest.fixture(scope="module", params=["bookworm", "trixie"])
 def server(request: pytest.FixtureRequest) -> Iterator[ScratchDatabase]:
     """Four logs: the third is of a server that lost its power while it wrote."""
-    with scratch_database(print, label="test-binary-logs", image=image_of(request.param)) as made:
+    with scratch_database(print, label="test-binary-logs", image=scratch_image(request.param)) as made:
         made.stop()
         (made.path / "agent.pyz").write_bytes(archive.build(Path(trivet.__file__).parent))
         made.run(["bash", "-c", SERVER])

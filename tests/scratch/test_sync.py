@@ -16,10 +16,10 @@ from typing import Any
 
 import pytest
 
-from trivet.changes.run.tracked_run import Recorded
+from trivet.changes.run.tracked_run import TrackedRun
 from trivet.changes.sync import run as sync
 from trivet.changes.sync.plan import SyncPlan
-from trivet.changes.sync.run import _Sync
+from trivet.changes.sync.run import _DatabaseSync
 from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import InputError, TrivetError
 from trivet.machines.app_access.application import ApplicationClient, DumpChoice
@@ -88,7 +88,7 @@ class Here:
         return ApplicationClient.tables(self, relationship)
 
     def dump(self, relationship: str, target: Any, _tell: Callable[[int], None], choice: DumpChoice) -> None:
-        options, only = choice.words(self, relationship)
+        options, only = choice.dump_arguments(self, relationship)
         words = ["mariadb-dump", "--single-transaction", "--hex-blob", *options, self.database, *only]
         target.write(self.server.run(words).encode())
 
@@ -114,7 +114,7 @@ class World:
         plan = SyncPlan(self.production, self.staging, "database", read, True, True, (), backup=backup)
         lease = SimpleNamespace(check=lambda: None)
         target = TargetDatabase(self.staging.server, "staging")
-        _Sync(plan, Recorded(lease, "", ""), target, print).do()
+        _DatabaseSync(plan, TrackedRun(lease, "", ""), target, print).do()
 
     def rows(self, question: str) -> list[str]:
         return self.staging.ask("database", question).splitlines()
@@ -174,8 +174,8 @@ def test_a_backup_of_production_gets_there_the_same_way(world: World, monkeypatc
         source.server.run(["mariadb-backup", "--backup", "--stream=mbstream", "--target-dir=/tmp"], stdout=target)
     source.server.sql("DELETE FROM sales_order", "production")
     monkeypatch.setattr(sync, "Nodes", nullcontext)
-    monkeypatch.setattr(sync, "some_node", lambda _nodes: None)
-    monkeypatch.setattr(sync, "reading", lambda _node, _backup, _part: copy.open("rb"))
+    monkeypatch.setattr(sync, "reachable_node", lambda _nodes: None)
+    monkeypatch.setattr(sync, "stream_backup", lambda _node, _backup, _part: copy.open("rb"))
     world.sync(backup=SimpleNamespace(id="20261130-140320"))
     assert world.rows("SELECT COUNT(*) FROM sales_order") == ["2000"]
     assert world.rows("SHOW TRIGGERS")[0].startswith("count_notes\t")

@@ -36,7 +36,7 @@ def running(program: Path, home: Path) -> Iterator[str]:
     with subprocess.Popen(command, env=variables, stdout=subprocess.DEVNULL) as server:
         try:
             url, end = f"http://127.0.0.1:{port}", time.monotonic() + 300
-            while not cores.has_started(url, cores.count(home)):
+            while not cores.has_started(url, cores.count_cores(home)):
                 assert server.poll() is None and time.monotonic() < end, "Solr does not start"
                 time.sleep(0.5)
             yield url

@@ -33,7 +33,7 @@ class Server:
         texts = {} if more is None else {"solrconfig.xml": CONFIG, schema: SCHEMA.format(more)}
         files = {path: base64.b64encode(text.encode()).decode() for path, text in texts.items()}
         core = {"key": "KEY", "files": files, "properties": {} if schema == "schema.xml" else {"schema": schema}}
-        return cores.configure(self.home, self.url, cores.default_of(self.program), {name: core})
+        return cores.configure(self.home, self.url, cores.default_configset(self.program), {name: core})
 
     def add(self, name: str, /, **document: Any) -> int:
         connection = http.client.HTTPConnection(self.url.removeprefix("http://"), timeout=60)
@@ -44,7 +44,7 @@ class Server:
         return status
 
     def count(self, name: str) -> int:
-        return int(cores.ask(self.url, f"{name}/select", q="*:*")["response"]["numFound"])
+        return int(cores.request(self.url, f"{name}/select", q="*:*")["response"]["numFound"])
 
 
 @pytest.fixture(scope="module")

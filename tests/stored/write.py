@@ -197,8 +197,9 @@ def hetzner(out: Path) -> None:
 
 @writer("260d6c55")
 def lab(out: Path) -> None:
-    from trivet.chaos import record, table
     from trivet.chaos.row import Customers, Row
+
+    from trivet.chaos import record, table
     from trivet.containers.state import GridNode
     from trivet.machines.ansible import load_environment
     from trivet.machines.lab.lab import Lab, _shared_variables
@@ -221,9 +222,10 @@ def lab(out: Path) -> None:
 @writer("260d6c55")
 def grid(out: Path) -> None:
     from trivet.branches.members import Members
-    from trivet.branches.state import Registry
     from trivet.desk.audit import Audit
     from trivet.desk.credentials import Credential, Credentials
+
+    from trivet.branches.state import Registry
     from trivet.model.grid import ALONE
     from trivet.push.activity import Activity, Record
 
@@ -309,6 +311,7 @@ def build_release(source: Path, project: Any, store: Any) -> Any:
 @writer("260d6c55")
 def release_and_instance(out: Path) -> None:
     from trivet.branches.code import Code
+
     from trivet.changes.deploy.compose import compose
     from trivet.changes.deploy.source import keep_project
     from trivet.machines.ansible import load_environment
@@ -365,11 +368,12 @@ def hook_merge(out: Path) -> None:
 
 @writer("260d6c55")
 def journals(out: Path) -> None:
-    from tests.unit.deploy import test_deploy_run as deploy
-    from tests.unit.environments import environment
     from tests.unit.rotation.simulation import Handle, World, change_of
     from trivet.changes.rotation import engine, rotations
     from trivet.changes.rotation.change import Kind, Step
+
+    from tests.unit.deploy import test_deploy_run as deploy
+    from tests.unit.environments import environment
     from trivet.changes.run.journal import Journal
     from trivet.errors import ChangeHalted, RemoteError
     from trivet.node.agent import journal
@@ -453,10 +457,11 @@ def runtime_state(out: Path) -> None:
 
 @writer("260d6c55")
 def backups(out: Path) -> None:
+    from trivet.node.services.backup.notes import Notes
+
     from trivet.node.services.backup import binary_logs, exchange, make, store, stored
     from trivet.node.services.backup.catalogue import Database, Files, Proof
     from trivet.node.services.backup.database import STREAM
-    from trivet.node.services.backup.notes import Notes
     from trivet.node.services.backup.settings import Settings
 
     config, settings = node_config(out), Settings("shop", str(Path("restic").absolute()), SECRET)

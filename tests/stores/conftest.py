@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from trivet.node.services.backup import store as module
+from trivet.node.services.backup import repository as module
 from trivet.node.services.backup import stored
+from trivet.node.services.backup.repository import Repository
 from trivet.node.services.backup.settings import Settings
-from trivet.node.services.backup.store import Store
 
 
 @pytest.fixture
@@ -20,8 +20,8 @@ def settings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Settings:
     """A store in a folder, and a node that knows nothing of it yet."""
     assert shutil.which("restic"), "apt-get install restic (bin/test does it)"
     monkeypatch.setattr(module, "CACHE", tmp_path / "cache")
-    monkeypatch.setattr(module, "PRUNING", tmp_path / "pruning")
-    monkeypatch.setattr(stored, "KNOWN", tmp_path / "known")
+    monkeypatch.setattr(module, "PRUNE_MARKER", tmp_path / "pruning")
+    monkeypatch.setattr(stored, "CACHE_DIRECTORY", tmp_path / "known")
     made = Settings("production", str(tmp_path / "store"), "secret", variables={"PATH": os.environ["PATH"]})
-    Store(made).ensure()
+    Repository(made).ensure()
     return made

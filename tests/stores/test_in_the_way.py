@@ -16,11 +16,11 @@ import pytest
 
 from trivet.node.common.errors import AgentError
 from trivet.node.services.backup import files as files_module
-from trivet.node.services.backup import store as module
+from trivet.node.services.backup import repository as module
 from trivet.node.services.backup.files import copy_files
+from trivet.node.services.backup.repository import PRUNE_MARKER, Repository
 from trivet.node.services.backup.restore import restore_files
 from trivet.node.services.backup.settings import Settings
-from trivet.node.services.backup.store import PRUNING, Store
 from trivet.node.specs import solr
 from trivet.node.specs.files import MOUNT
 
@@ -71,7 +71,7 @@ def test_every_name_is_taken_and_comes_back(settings: Settings, shared: Path) ->
     old = time.time() - 3600
     for path in shared.iterdir():
         os.utime(path, (old, old))
-    store = Store(settings)
+    store = Repository(settings)
     taken, unread = copy_files(node(shared), settings, store, TAGS)
     assert (taken.number, unread) == (len(NAMES), ())
     assert set(taken.sample) == {str(shared / name) for name in NAMES}
@@ -85,7 +85,7 @@ def test_every_name_is_taken_and_comes_back(settings: Settings, shared: Path) ->
 def test_files_that_vanish_meanwhile_are_no_failure(settings: Settings, shared: Path) -> None:
     for number in range(6000):
         (shared / f"{number:05}").write_bytes(os.urandom(200))
-    store = Store(settings)
+    store = Repository(settings)
 
     def vanish() -> None:
         while not any((Path(settings.repository) / "locks").iterdir()):
@@ -105,58 +105,58 @@ def test_files_that_vanish_meanwhile_are_no_failure(settings: Settings, shared: 
 def test_a_file_that_cannot_be_read_is_named_and_costs_itself_alone(settings: Settings, shared: Path) -> None:
     (shared / "whole").write_text("whole")
     # Memory at address 0: nobody can read it, not even root.
-    saved = Store(settings).take([str(shared), "/proc/self/mem"], TAGS, partly=True)
+    saved = Repository(settings).upload([str(shared), "/proc/self/mem"], TAGS, allow_unreadable=True)
     assert [item.path for item in saved.unread] == ["/proc/self/mem"]
     assert saved.files == 1
     with pytest.raises(AgentError, match=r"(?i)/proc/self/mem cannot be read: .*input/output error"):
-        Store(settings).take([str(shared), "/proc/self/mem"], TAGS)
+        Repository(settings).upload([str(shared), "/proc/self/mem"], TAGS)
 
 
 def test_a_lock_of_a_dead_process_is_taken_away(settings: Settings, shared: Path) -> None:
     killed(held(settings))
-    assert Store(settings).take([str(shared)], TAGS).snapshot
+    assert Repository(settings).upload([str(shared)], TAGS).snapshot
 
 
 def test_a_lock_of_another_node_is_waited_for_and_told(
     settings: Settings, shared: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     killed(held(settings, "demo-3"))
-    store = Store(settings)
-    monkeypatch.setattr(module, "PATIENCE_SECONDS", 0.0)
+    store = Repository(settings)
+    monkeypatch.setattr(module, "LOCK_WAIT_SECONDS", 0.0)
     with pytest.raises(AgentError, match=r"the store is locked: locked exclusively by PID \d+ on demo-3 .*, since 20"):
-        store.take([str(shared)], TAGS)
-    monkeypatch.setattr(module, "PATIENCE_SECONDS", 60.0)
-    monkeypatch.setattr(module, "PAUSE_SECONDS", 0.1)
+        store.upload([str(shared)], TAGS)
+    monkeypatch.setattr(module, "LOCK_WAIT_SECONDS", 60.0)
+    monkeypatch.setattr(module, "RETRY_SECONDS", 0.1)
     threading.Timer(3, lambda: [path.unlink() for path in (Path(settings.repository) / "locks").iterdir()]).start()
-    assert store.take([str(shared)], TAGS).snapshot
+    assert store.upload([str(shared)], TAGS).snapshot
 
 
 def test_a_node_takes_back_the_lock_that_it_left(settings: Settings) -> None:
     killed(held(settings))
-    module.PRUNING.touch()
-    Store(settings).tidy()
+    module.PRUNE_MARKER.touch()
+    Repository(settings).remove_stale_prune_lock()
     assert not any((Path(settings.repository) / "locks").iterdir())
-    assert not module.PRUNING.exists()
-    assert module.PRUNING != PRUNING
+    assert not module.PRUNE_MARKER.exists()
+    assert module.PRUNE_MARKER != PRUNE_MARKER
 
 
 def test_a_damaged_snapshot_ends_no_backup(settings: Settings, shared: Path, tmp_path: Path) -> None:
-    store = Store(settings)
-    first, second = (store.take([str(shared)], {**TAGS, "backup": name}) for name in ("a", "b"))
+    store = Repository(settings)
+    first, second = (store.upload([str(shared)], {**TAGS, "backup": name}) for name in ("a", "b"))
     path = next((tmp_path / "store" / "snapshots").glob(f"{first.snapshot}*"))
     path.chmod(0o600)
     path.write_bytes(path.read_bytes()[:20])
     shutil.rmtree(tmp_path / "cache")
-    assert store.take([str(shared)], TAGS).snapshot != second.snapshot
+    assert store.upload([str(shared)], TAGS).snapshot != second.snapshot
 
 
 def test_a_reader_waits_for_a_lock_that_is_taken_at_the_last_moment(
     settings: Settings, shared: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    store = Store(settings)
+    store = Repository(settings)
     snapshot = store.save("note", "content", TAGS).snapshot
-    monkeypatch.setattr(module, "PAUSE_SECONDS", 0.1)
-    monkeypatch.setattr(store, "free", lambda: None)
+    monkeypatch.setattr(module, "RETRY_SECONDS", 0.1)
+    monkeypatch.setattr(store, "wait_until_unlocked", lambda: None)
 
     def locked() -> None:
         killed(held(settings, "demo-3"))
@@ -164,7 +164,7 @@ def test_a_reader_waits_for_a_lock_that_is_taken_at_the_last_moment(
 
     locked()
     with pytest.raises(SystemExit, match=r"^0$"):
-        store.become(["dump", snapshot, "/note"])
+        store.run_and_exit(["dump", snapshot, "/note"])
     assert capfd.readouterr().out == "content"
     locked()
     store.run(["restore", snapshot, "--target", str(shared)])

@@ -20,9 +20,9 @@ import pytest
 
 from trivet.containers.machine import CACHE_DIRECTORY
 from trivet.node.common.errors import AgentError
-from trivet.node.services.backup import store as module
+from trivet.node.services.backup import repository as module
+from trivet.node.services.backup.repository import Repository
 from trivet.node.services.backup.settings import Settings
-from trivet.node.services.backup.store import Store
 
 S3_SERVER = "github.com/versity/versitygw/cmd/versitygw@v1.8.0"
 BUILD_SECONDS = 900
@@ -138,7 +138,7 @@ def damage(folder: Path) -> None:
 
 
 def test_a_store_keeps_what_it_gets_and_says_what_is_wrong(served: Served, tmp_path: Path) -> None:
-    store = Store(served.settings)
+    store = Repository(served.settings)
     assert (store.ensure(), store.ensure()) == (True, False)
     store.save("note.json", "first", {"backup": "a", "part": "manifest"})
     kept = store.save("note.json", "second", {"backup": "b", "part": "manifest"})
@@ -150,7 +150,7 @@ def test_a_store_keeps_what_it_gets_and_says_what_is_wrong(served: Served, tmp_p
     assert len(store.snapshots(part="manifest")) == (2 if served.settings.append_only else 1)
 
     with pytest.raises(AgentError, match="another password than backup_password"):
-        Store(replace(served.settings, password="another one")).check()
+        Repository(replace(served.settings, password="another one")).check()
 
     damage(served.data)
     with (tmp_path / "copy").open("wb") as target, pytest.raises(AgentError, match="the store is damaged"):

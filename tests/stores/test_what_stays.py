@@ -15,14 +15,14 @@ import pytest
 from trivet.node.common.errors import AgentError
 from trivet.node.services.backup import make, stored
 from trivet.node.services.backup.catalogue import DAY, Backup, Database, Files, Verification
+from trivet.node.services.backup.repository import Repository
 from trivet.node.services.backup.settings import Settings
-from trivet.node.services.backup.store import Store
 
 LATER = 2.1 * DAY
 """After so long, what a backup left that was broken off goes."""
 
 
-def backed_up(store: Store, name: str, days: float) -> Backup:
+def backed_up(store: Repository, name: str, days: float) -> Backup:
     """A whole backup that is proven, as a node makes it."""
     began = time.time() - days * DAY
     database = store.save("database.mbstream", f"rows of {name}", {"backup": name, "part": "database"})
@@ -42,7 +42,7 @@ def backed_up(store: Store, name: str, days: float) -> Backup:
     return made
 
 
-def data(store: Store) -> list[str]:
+def data(store: Repository) -> list[str]:
     """Backups whose database and files the store has."""
     there = {(item.tags["backup"], item.tags["part"]) for item in store.snapshots()}
     return sorted(name for name, part in there if part == "files" and (name, "database") in there)
@@ -55,7 +55,7 @@ def without_cache(tmp_path: Path) -> None:
 
 
 def test_whole_backups_keep_their_data(settings: Settings) -> None:
-    store = Store(settings)
+    store = Repository(settings)
     for name, days in (("a", 6), ("b", 3), ("c", 1)):
         backed_up(store, name, days)
     assert make.prune(settings, store, time.time() + LATER) == []
@@ -65,25 +65,25 @@ def test_whole_backups_keep_their_data(settings: Settings) -> None:
 def test_a_manifest_that_does_not_answer_once_costs_nothing(
     settings: Settings, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    store = Store(settings)
+    store = Repository(settings)
     for name, days in (("a", 6), ("b", 3), ("c", 1)):
         backed_up(store, name, days)
     away = next(item.id for item in store.snapshots(part="manifest") if item.tags["backup"] == "b")
-    read = Store.read
+    read = Repository.read
 
-    def refused(self: Store, snapshot: str, path: str) -> str:
+    def refused(self: Repository, snapshot: str, path: str) -> str:
         if snapshot == away:
             raise AgentError("the store does not answer")
         return read(self, snapshot, path)
 
     with monkeypatch.context() as patch:
-        patch.setattr(Store, "read", refused)
+        patch.setattr(Repository, "read", refused)
         make.prune(settings, store, time.time() + LATER)
     assert data(store) == ["a", "b", "c"]
 
 
 def test_a_snapshot_that_cannot_be_read_costs_nothing(settings: Settings, tmp_path: Path) -> None:
-    store = Store(settings)
+    store = Repository(settings)
     for name, days in (("a", 6), ("b", 3), ("c", 1)):
         backed_up(store, name, days)
     manifest = next(item.id for item in store.snapshots(part="manifest") if item.tags["backup"] == "b")
@@ -93,16 +93,16 @@ def test_a_snapshot_that_cannot_be_read_costs_nothing(settings: Settings, tmp_pa
     path.write_bytes(content[:20])
     without_cache(tmp_path)
     make.prune(settings, store, time.time() + LATER)
-    assert stored.read_all(store).unread == (manifest,)
+    assert stored.read_contents(store).unread == (manifest,)
 
     path.write_bytes(content)
     without_cache(tmp_path)
     assert data(store) == ["a", "b", "c"]
-    assert [item.id for item in stored.read_all(store).backups] == ["a", "b", "c"]
+    assert [item.id for item in stored.read_contents(store).backups] == ["a", "b", "c"]
 
 
 def test_what_was_broken_off_goes(settings: Settings) -> None:
-    store = Store(settings)
+    store = Repository(settings)
     store.save("database.mbstream", "half", {"backup": "x", "part": "database"})
     backed_up(store, "a", 0)
     under_way = store.save("database.mbstream", "half", {"backup": "y", "part": "database"}).snapshot
@@ -114,17 +114,17 @@ def test_what_was_broken_off_goes(settings: Settings) -> None:
     assert any(item.id.startswith(under_way) for item in store.snapshots())
 
 
-def tagged(store: Store) -> Sequence[str]:
+def tagged(store: Repository) -> Sequence[str]:
     return sorted({item.tags["backup"] for item in store.snapshots()})
 
 
 def test_a_backup_without_its_data_is_not_listed_as_proven(settings: Settings) -> None:
-    store = Store(settings)
+    store = Repository(settings)
     backed_up(store, "a", 3)
     backed_up(store, "b", 1)
     store.forget([item.id for item in store.snapshots(backup="a", part="database")], prune=True)
-    there = stored.read_all(store)
+    there = stored.read_contents(store)
     assert [item.id for item in there.backups] == ["b"]
     assert there.damaged == {"a": "its database is not in the store any more"}
     with pytest.raises(AgentError, match="backup a cannot be restored: its database is not in the store any more"):
-        stored.found(store, "a")
+        stored.find_backup(store, "a")

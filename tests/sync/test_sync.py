@@ -15,7 +15,7 @@ from tests.failures.commands import healthy, on, record, trivet
 from tests.labs import converged
 from trivet.api import Environment, measured
 from trivet.machines.lab import LabState
-from trivet.operations.demo_project import shop_for
+from trivet.operations.demo_project import copy_demo_shop
 from trivet.paths import shop_directory
 from trivet.probe.failures import FailureKind
 
@@ -48,7 +48,7 @@ def staging() -> LabState:
 @pytest.fixture(scope="module")
 def project(staging: LabState, tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The shop, whose rules know its persons."""
-    folder = shop_for(staging.release, tmp_path_factory.mktemp("project") / "shop")
+    folder = copy_demo_shop(staging.release, tmp_path_factory.mktemp("project") / "shop")
     file = folder / ".trivet" / "cleaning.yaml"
     rules = yaml.safe_load(file.read_text(encoding="utf-8"))
     rules["tables"]["person"] = RULE

@@ -22,11 +22,11 @@ from ansible.vars.hostvars import HostVars
 from ansible.vars.manager import VariableManager
 
 from tests.templates.daemons import Daemons
-from trivet.changes.scaling.record import Progress, Record, WebHost
+from trivet.changes.scaling.record import Progress, WebHost, WebNodeRecord
 from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.secrets import PLATFORM_SECRETS
 from trivet.node.specs.debian import BOOKWORM, TRIXIE, Release
-from trivet.node.specs.registry import CONTRACTS
+from trivet.node.specs.registry import SPECS
 from trivet.paths import collections_path
 
 init_plugin_loader(collections_path().split(":"))
@@ -40,7 +40,7 @@ ROLES = sorted({path.parent.name for path in (ROOT / "roles").glob("*/defaults")
 
 # As long as generated ones, and told apart by their names.
 DEMO = yaml.safe_load((ROOT / "demo" / "store" / "application.yml").read_text(encoding="utf-8"))["trivet_application"]
-NAMES = (*DEMO["secrets"], *PLATFORM_SECRETS, *(name for contract in CONTRACTS for name in contract.secrets))
+NAMES = (*DEMO["secrets"], *PLATFORM_SECRETS, *(name for contract in SPECS for name in contract.secrets))
 SECRETS = {name: f"{name}-0123456789" for name in NAMES}
 FACTS: dict[str, Any] = {
     "default_ipv4": {"interface": "eth0"},
@@ -101,7 +101,7 @@ class Environment:
         self.loader = DataLoader()
         sources = [str(self.folder / "hosts.yml")]
         if self.web_hosts:
-            record = Record(load_environment(str(self.folder)))
+            record = WebNodeRecord(load_environment(str(self.folder)))
             record.add(self.web_hosts)
             sources.append(str(record.path))
         if self.edges:

@@ -15,8 +15,8 @@ from typing import Any
 import pika
 
 from trivet.node.health.external import NoAnswer
-from trivet.node.services.rabbitmq import questions
-from trivet.node.services.rabbitmq.broker import Broker, Refused
+from trivet.node.services.rabbitmq import queries
+from trivet.node.services.rabbitmq.broker import Broker, BrokerError
 from trivet.node.services.rabbitmq.dead_letters import NAME
 from trivet.node.services.rabbitmq.definitions import Definitions
 
@@ -83,7 +83,7 @@ def set_policy(queue: str, definition: str) -> None:
 def counted(seconds: float, count: int) -> int:
     """The dead letters as ``status`` has them, which a broker counts every five seconds."""
     end = time.monotonic() + seconds
-    while (found := int(BROKER.evaluate(questions.LOOK, 20.0)["dead_letters"])) != count and time.monotonic() < end:
+    while (found := int(BROKER.evaluate(queries.STATUS, 20.0)["dead_letters"])) != count and time.monotonic() < end:
         time.sleep(0.5)
     return found
 
@@ -91,7 +91,7 @@ def counted(seconds: float, count: int) -> int:
 def main() -> None:
     end = time.monotonic() + START_SECONDS
     while time.monotonic() < end:
-        with contextlib.suppress(NoAnswer, Refused):
+        with contextlib.suppress(NoAnswer, BrokerError):
             if BROKER.evaluate("rabbit:is_running()", 5.0):
                 break
         time.sleep(0.5)

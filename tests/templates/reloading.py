@@ -19,7 +19,7 @@ from pathlib import Path
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.proxy import command
-from trivet.node.services.proxy.haproxy import Runtime, former_workers
+from trivet.node.services.proxy.haproxy import Runtime, list_old_workers
 
 FIRST, SECOND, THIRD = NodeConfig.load().members
 WRITER, READER = 3306, 3304
@@ -48,7 +48,7 @@ def reload() -> None:
     before = Runtime().ask("show info").split("\nPid: ")[1].split()[0]
     command.run_save(argparse.Namespace(), {})
     os.kill(int(Path("/run/haproxy.pid").read_text()), signal.SIGUSR2)
-    assert soon(lambda: f"\nPid: {before}\n" not in Runtime().ask("show info") and former_workers())
+    assert soon(lambda: f"\nPid: {before}\n" not in Runtime().ask("show info") and list_old_workers())
 
 
 def write_to(name: str) -> None:

@@ -26,7 +26,7 @@ from trivet.node.services.application.instance import Instance
 from trivet.node.specs.application import SOCKETS
 from trivet.release.project import Project, check
 from trivet.release.runtime import nginx, routes
-from trivet.release.runtime.paths import Places
+from trivet.release.runtime.paths import ReleasePaths
 
 SETS = Path(__file__).parents[1] / "unit" / "project" / "cloud-files"
 CONFIGURATION = """pid {base}/nginx.pid;
@@ -102,9 +102,9 @@ class Site:
         return self.root / self.name
 
     @property
-    def places(self) -> Places:
+    def places(self) -> ReleasePaths:
         base = self.base
-        return Places(f"{base}/app", f"{base}/shared", f"{base}/local", f"{base}/local/tmp", f"{base}/php.sock")
+        return ReleasePaths(f"{base}/app", f"{base}/shared", f"{base}/local", f"{base}/local/tmp", f"{base}/php.sock")
 
     def write(self, *files: str) -> None:
         """Files that say their own path."""
@@ -175,7 +175,7 @@ def test_nginx_accepts_every_set(daemons: Daemons, name: str, application: str) 
     site = Site(daemons.root, port=8080)
     read = project(name)
     which = next(item for item in read.applications if item.name == application)
-    text = routes.redirects(read.routes, ["shop.example"]) + nginx.server(which, site.places)
+    text = routes.render_redirects(read.routes, ["shop.example"]) + nginx.render_server(which, site.places)
     try:
         configured(site, text)
         command = ["chroot", str(site.root), "/usr/sbin/nginx", "-t", "-q", "-c", f"{site.base}/nginx.conf"]
@@ -207,7 +207,7 @@ def template(site: Site) -> Iterator[Site]:
     shutil.chown(site.outside / "shared" / "media", 65534)
     subprocess.run(["chown", "-h", "65534", str(link)], check=True)
     (application,) = project("01-shop-2.4").applications
-    with serving(site, nginx.server(application, site.places)) as running:
+    with serving(site, nginx.render_server(application, site.places)) as running:
         yield running
 
 
@@ -365,7 +365,7 @@ def other(daemons: Daemons, tmp_path_factory: pytest.TempPathFactory) -> Iterato
         *("local/elsewhere/d.png", "local/elsewhere/in/i.png", "app/pub/up/wrong.png", "app/pub/a b/index.html"),
     )
     try:
-        with serving(made, nginx.server(read.applications[0], made.places)) as running:
+        with serving(made, nginx.render_server(read.applications[0], made.places)) as running:
             yield running
     finally:
         shutil.rmtree(made.outside, ignore_errors=True)
@@ -432,7 +432,9 @@ def redirecting(daemons: Daemons) -> Iterator[Site]:
     made = Site(daemons.root)
     read = project("08-redirects-and-cache")
     made.write("app/pub/index.php")
-    text = routes.redirects(read.routes, ["shop.example"]) + nginx.server(read.applications[0], made.places)
+    text = routes.render_redirects(read.routes, ["shop.example"]) + nginx.render_server(
+        read.applications[0], made.places
+    )
     try:
         with serving(made, text) as running:
             yield running
@@ -489,7 +491,7 @@ def test_who_asks_a_candidate_has_an_address(daemons: Daemons, monkeypatch: pyte
         archive_sha256="0" * 64,
         health_page="/health_check.php",
         domain="shop.example",
-        nginx=nginx.server(application, site.places),
+        nginx=nginx.render_server(application, site.places),
     )
     site.write("app/pub/index.php")
     monkeypatch.setattr(web, "SOCKETS", replace(SOCKETS, default=Path(site.base)))

@@ -11,7 +11,7 @@ import pytest
 
 from tests.templates.daemons import Daemons
 from tests.templates.test_application_nginx import SETS, Site, project
-from trivet.release.runtime.php import LOGS, ini, pool
+from trivet.release.runtime.php import LOGS, render_ini, render_pool
 
 SIZES = "pm = static\npm.max_children = 4\nrequest_slowlog_timeout = 10s\n"
 
@@ -36,7 +36,7 @@ def test_php_fpm_accepts_the_pool(site: Site, name: str) -> None:
     (site.outside / "sizes.conf").write_text(SIZES, encoding="utf-8")
     (site.outside / "master.conf").write_text("process_control_timeout = 7s\n", encoding="utf-8")
     files = {"master_file": f"{site.base}/master.conf", "pool_file": f"{site.base}/sizes.conf"}
-    text = pool(application, site.places, user="www-data", **files)
+    text = render_pool(application, site.places, user="www-data", **files)
     # The code is at /app in the release's own namespace, which this test does not make.
     text = text.replace("chdir = /app", f"chdir = {site.base}/app")
     (site.outside / "fpm.conf").write_text(text, encoding="utf-8")
@@ -48,7 +48,7 @@ def test_php_fpm_accepts_the_pool(site: Site, name: str) -> None:
 def test_php_reads_the_settings(site: Site, name: str) -> None:
     (application,) = project(name).applications
     written = (SETS / name / "php.ini").read_bytes().decode()
-    made = ini(application, written, {"memory_limit": "3G", "user_agent": 'a "b" \\c'})
+    made = render_ini(application, written, {"memory_limit": "3G", "user_agent": 'a "b" \\c'})
     made = made.replace("auto_prepend_file = /app/magento-vars.php", "")
     (site.outside / "php.ini").write_bytes(made.encode())
     asked = "echo ini_get('memory_limit'), '|', ini_get('user_agent'), '|', ini_get('max_input_vars');"

@@ -19,11 +19,11 @@ from tests.templates.test_application_nginx import Answer, Site, serving
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import web
 from trivet.node.services.application.instance import Instance
-from trivet.node.specs.contract import SettingValues
+from trivet.node.specs.service_spec import SettingValues
 from trivet.node.specs.web import NGINX_PORT
 from trivet.release.project import Project, check
 from trivet.release.runtime import cache, nginx
-from trivet.release.runtime.sites import sites
+from trivet.release.runtime.sites import render_sites
 
 ADDRESS = "127.0.0.3"
 APPLICATION = """name: shop
@@ -100,10 +100,10 @@ def instance(project: Project, site: Site, number: int) -> Instance:
         archive_sha256="0" * 64,
         health_page="/health_check.php",
         domain="shop.example",
-        nginx=nginx.server(applications["shop"], site.places),
-        sites=sites(project.routes, ["shop", "api"], name),
+        nginx=nginx.render_server(applications["shop"], site.places),
+        sites=render_sites(project.routes, ["shop", "api"], name),
     )
-    directives = nginx.server(applications["api"], site.places)
+    directives = nginx.render_server(applications["api"], site.places)
     return replace(first, beside=(replace(first, application="api", address="127.0.0.4", nginx=directives, sites={}),))
 
 
@@ -127,8 +127,10 @@ def visiting(daemons: Daemons, production: Environment, folder: Path, *, cached:
     config = NodeConfig("test", "node-1", 1, ADDRESS, "lo", (), terms=SettingValues({str(NGINX_PORT.name): port}))
     made = instance(project, site, 1)
     if cached:
-        made = replace(made, nginx=cache.server(made.nginx, made.name), sites=cache.sites(made.sites))
-    servers = web.serving_server(made, config)
+        made = replace(
+            made, nginx=cache.add_instance_header(made.nginx, made.name), sites=cache.exclude_tagged_pages(made.sites)
+        )
+    servers = web.active_server(made, config)
     try:
         with serving(site, "", around(production, site.base) + servers):
             yield Visitor(port)

@@ -16,7 +16,7 @@ from tests.templates.conftest import Environment
 from tests.templates.edge import CLIENT as BALANCER
 from tests.templates.edge import OTHER_CLIENT as STRANGER
 from tests.templates.edge import UNVERIFIED, Answer, Node, Shop, ask, edge, ip, network, until
-from trivet.changes.rollout.balancer import knock
+from trivet.changes.rollout.balancer import open_test_connections
 from trivet.machines.lab import balancer_configuration
 from trivet.model import Checks
 
@@ -98,8 +98,8 @@ def test_the_agent_counts_what_the_labs_balancer_sends(nodes: list[Node]) -> Non
         until(lambda: front.uses("port_443") == 1, 60)
         before = node.agent("gateway", "balancer")
         with network(front.process):
-            assert knock(["127.0.0.1"]) == {"80", "443"}
-            assert knock(["127.0.0.2"]) == set()
+            assert open_test_connections(["127.0.0.1"]) == {"80", "443"}
+            assert open_test_connections(["127.0.0.2"]) == set()
         assert through(node, 80, "/", "none").status == 200
         after = node.agent("gateway", "balancer", "--wait", "20")
         assert {port: count - before["arrived"][port] for port, count in after["arrived"].items()} == {

@@ -16,7 +16,7 @@ from tests.templates.caches import PUBLIC, caches, kept, purge, tagged, varnish
 from tests.templates.conftest import Environment
 from tests.templates.edge import CLIENT, DOMAIN, Node, Page, Shop, ask, until
 from trivet.node.services.application.instance import Instance
-from trivet.node.services.cache.keys import of_path
+from trivet.node.services.cache.keys import path_key
 from trivet.node.specs.cache import PORT, RELAY_PORT
 
 shop = Shop()
@@ -225,7 +225,7 @@ def test_the_agent_tells_of_a_page_and_purges_its_path(nodes: list[Node]) -> Non
     page = nodes[2].agent("cache", "look", url)
     assert page["tags"] == ["one", "two"] and 86000 < page["left_seconds"] <= 86400
     shop.pages["/a,b"] = lambda _: tagged("new", "")
-    assert "purged" in nodes[1].agent("cache", "purge", "--", of_path(DOMAIN, "/a,b"))
+    assert "purged" in nodes[1].agent("cache", "purge", "--", path_key(DOMAIN, "/a,b"))
     shows(nodes, "/a,b?p=2", "new")
     assert nodes[0].agent("cache", "look", url)["left_seconds"] <= 60, "without tags"
     status = nodes[0].agent("cache", "status", "--wait", "60")

@@ -21,8 +21,8 @@ import pytest
 from tests.templates.caches import EDGES, PUBLIC, WITH_EDGES, caches, follows, kept, purge, tagged, varnish
 from tests.templates.conftest import Environment
 from tests.templates.edge import CLIENT, DOMAIN, OTHER_CLIENT, UNVERIFIED, Node, Page, Shop, ask, until
-from trivet.node.services.cache.keys import ALL, of_path
-from trivet.node.services.metrics.readings import CUSTOMERS
+from trivet.node.services.cache.keys import ALL, path_key
+from trivet.node.services.metrics.readings import REQUEST_COUNTERS
 from trivet.node.specs.cache import RELAY_PORT, RELAY_UNIT
 from trivet.node.specs.edge import LINK_NAME
 
@@ -152,7 +152,7 @@ def test_an_edge_keeps_files_that_are_for_all(nodes: list[Node], edge: Node) -> 
     assert edge.get("/static/a.css").headers["Cache-Control"] == year[1]
     assert edge.agent("cache", "look", f"http://{DOMAIN}/static/a.css")["left_seconds"] <= 3600
     shop.pages["/static/a.css"] = lambda _: Page("new", [year])
-    nodes[0].agent("cache", "purge", of_path(DOMAIN, "/static/a.css"))
+    nodes[0].agent("cache", "purge", path_key(DOMAIN, "/static/a.css"))
     until(lambda: edge.get("/static/a.css").text == "new")
     refused = ([], [year, ("Set-Cookie", "a=b")], [("Cache-Control", "private, max-age=9")], [year, ("Vary", "Cookie")])
     for number, headers in enumerate(refused):
@@ -180,7 +180,7 @@ def test_an_edge_alone_gets_the_certificate_and_the_tags(nodes: list[Node], edge
 def test_what_an_edge_asks_for_itself_is_counted_apart(nodes: list[Node]) -> None:
     def answered() -> list[int]:
         rows = list(csv.DictReader(nodes[0].proxy("show stat -1 3 -1").removeprefix("# ").splitlines()))
-        return [int(row["hrsp_2xx"]) for row in rows if (row["pxname"], row["svname"]) in CUSTOMERS]
+        return [int(row["hrsp_2xx"]) for row in rows if (row["pxname"], row["svname"]) in REQUEST_COUNTERS]
 
     public, own = answered()
     until(lambda: answered()[1] >= own + 3)
@@ -194,7 +194,7 @@ def test_a_cdn_is_offered_the_pages_of_guests_alone(nodes: list[Node]) -> None:
 
     shop.pages["/offer"] = lambda _: tagged("", "one,two")
     said = offered("/offer")
-    assert said["Surrogate-Key"] == f"{ALL} {of_path(DOMAIN, '/offer')} one two" and "Age" not in said
+    assert said["Surrogate-Key"] == f"{ALL} {path_key(DOMAIN, '/offer')} one two" and "Age" not in said
     assert (said["Surrogate-Control"], said["Cache-Control"]) == ("max-age=300", "max-age=0, must-revalidate")
     shop.pages["/many"] = lambda _: tagged("", ",".join(map(str, range(999))))
     shop.pages["/untagged"] = lambda _: tagged("", "")
@@ -242,7 +242,7 @@ def test_cloudflare_has_words_of_its_own(nodes: list[Node], api: Api) -> None:
     shop.pages["/offer"] = lambda _: tagged("", "one,two")
     kept([node], "/offer")
     said = varnish(node, "/offer", {"X-Trivet-For": "cdn"}).headers
-    assert said["Cache-Tag"] == f"{ALL},{of_path(DOMAIN, '/offer')},one,two"
+    assert said["Cache-Tag"] == f"{ALL},{path_key(DOMAIN, '/offer')},one,two"
     assert said["Cloudflare-CDN-Cache-Control"] == "max-age=300"
 
 

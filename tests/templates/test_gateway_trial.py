@@ -21,7 +21,7 @@ import pytest
 from tests.templates.edge import CLIENT, ip, network, until
 from tests.unit.environments import environment
 from trivet.machines.doctor import Machine, address_test
-from trivet.machines.doctor.gateway import Fit, try_gateway
+from trivet.machines.doctor.gateway import GatewayRecommendation, recommend_gateway_mode
 from trivet.machines.doctor.rules import Site
 from trivet.machines.remote import RemoteResult
 from trivet.model import Node
@@ -48,11 +48,11 @@ class Network:
         shown = {name: self.inside(name, "ip", "address", "show", "to", ADDRESS) for name in self.processes}
         return [name for name, words in shown.items() if subprocess.check_output(words)]
 
-    def fit(self, count: int = 3, **seen: object) -> Fit:
+    def fit(self, count: int = 3, **seen: object) -> GatewayRecommendation:
         described = environment(count)
         bare = {node.name: Machine(addresses={"eth0": (f"{node.address}/24",)}) for node in described.nodes}
         site = Site(described, {name: replace(machine, **seen) for name, machine in bare.items()})  # type: ignore[arg-type]
-        return try_gateway(self, site)  # type: ignore[arg-type]
+        return recommend_gateway_mode(self, site)  # type: ignore[arg-type]
 
 
 @contextmanager
@@ -79,7 +79,7 @@ def nodes(*, routed: bool = False) -> Iterator[Network]:
 
 def test_on_a_switch_the_address_moves_and_is_gone_afterwards() -> None:
     with nodes() as made:
-        assert made.fit() == Fit("arp", f"{ADDRESS} on node-2 answered node-3 and this machine")
+        assert made.fit() == GatewayRecommendation("arp", f"{ADDRESS} on node-2 answered node-3 and this machine")
         assert made.having() == []
 
 
@@ -123,7 +123,7 @@ def test_the_address_goes_with_its_program_or_by_the_kernels_clock(number: signa
             "node-2", sys.executable, "-I", "-S", str(Path(address_test.__file__)), "lend", json.dumps(asked)
         )
         with subprocess.Popen(words) as program:
-            until(lambda: address_test.says(ADDRESS, 80, "word"), 60)
+            until(lambda: address_test.sends_token(ADDRESS, 80, "word"), 60)
             program.send_signal(number)
         shown = subprocess.check_output(made.inside("node-2", "ip", "address", "show", "to", ADDRESS), text=True)
     lifetimes = re.findall(r"valid_lft (\w+)", shown)

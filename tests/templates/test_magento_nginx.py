@@ -112,7 +112,7 @@ def shop(daemons: Daemons, tmp_path_factory: pytest.TempPathFactory) -> Iterator
     site.write("app/setup/index.php")
     by_host = stores.directives(project.own(application.name).stores, project.routes)
     try:
-        with serving(site, "\n".join([nginx.server(application, site.places, Protection()), *by_host])):
+        with serving(site, "\n".join([nginx.render_server(application, site.places, Protection()), *by_host])):
             yield site
     finally:
         shutil.rmtree(site.outside)

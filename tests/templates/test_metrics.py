@@ -21,10 +21,10 @@ from trivet.errors import RemoteError
 from trivet.metrics import demand, export, read
 from trivet.metrics.read import Reader
 from trivet.node.services.metrics.alert_rules import ALERT_RULES
-from trivet.node.services.metrics.recorder import matching
+from trivet.node.services.metrics.recorder import matching_rules
 from trivet.node.services.metrics.store import Store
-from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.metrics import PORT, RECORDER_UNIT, STORE_UNIT
+from trivet.node.specs.service_spec import SettingValues
 
 PHP = f"php{RELEASE.php}"
 PACKAGES = (
@@ -228,7 +228,7 @@ def test_each_rule_matches_its_trouble_and_nothing_else(node: Node) -> None:
 
     def case(days_ago: int, seconds: int = 900, **series: object) -> dict[str, str] | None:
         history(store, today - days_ago * DAY, seconds, **series)
-        return matching(store, (), today - days_ago * DAY + seconds)
+        return matching_rules(store, (), today - days_ago * DAY + seconds)
 
     def requests(failing: float) -> dict[str, object]:
         return {
@@ -244,7 +244,7 @@ def test_each_rule_matches_its_trouble_and_nothing_else(node: Node) -> None:
     assert case(20, **requests(0.05), workers=lambda _: 8, requests_in_flight=lambda _: 7) == {}
     assert case(21, **requests(0.5)) == {"errors": "4.8% of the requests fail"}
     assert case(22, **busy) == {"workers": "all PHP workers are busy: there are 1.5 requests for each"}
-    assert matching(store, ["workers"], today - 22 * DAY + 900) == {}
+    assert matching_rules(store, ["workers"], today - 22 * DAY + 900) == {}
     assert case(23, **busy, change=lambda at: int(at < 850)) is None
     assert case(47, **answers_in("1.0")) == case(57, **answers_in("2.5")) == {}
     assert list(case(40, **answers_in("2.5"))) == ["slow"] and case(50, **answers_in("2.5")) == {}

@@ -47,7 +47,7 @@ def shop(daemons: Daemons, tmp_path_factory: pytest.TempPathFactory) -> Iterator
     site.write("app/pub/index.php", "app/pub/get.php", "shared/blog/index.php")
     try:
         protection = Protection(project.own("shop").public)
-        with serving(site, nginx.server(project.applications[0], site.places, protection)):
+        with serving(site, nginx.render_server(project.applications[0], site.places, protection)):
             yield site
     finally:
         shutil.rmtree(site.outside)

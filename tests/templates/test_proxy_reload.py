@@ -10,7 +10,7 @@ import pytest
 
 from tests.templates.conftest import ROOT, Environment
 from trivet.node.health.config import NODE_FILE
-from trivet.node.services.proxy.former_sessions import OF_REQUESTS
+from trivet.node.services.proxy.old_sessions import HTTP_BACKENDS
 from trivet.node.specs.gateway import HAPROXY_FILE, HAPROXY_MASTER_SOCKET
 from trivet.node.specs.registry import BACKENDS
 
@@ -62,4 +62,4 @@ def test_the_agent_ends_sessions_where_haproxy_would(production: Environment) ->
     written = production.written("haproxy", cache_enabled=True)
     sections = written[str(HAPROXY_FILE.default)].content.split("\nbackend ")[1:]
     spared = {section.split()[0] for section in sections if "on-marked-down shutdown-sessions" not in section}
-    assert spared & {*BACKENDS, "purge"} == set(OF_REQUESTS)
+    assert spared & {*BACKENDS, "purge"} == set(HTTP_BACKENDS)

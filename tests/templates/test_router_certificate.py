@@ -29,7 +29,7 @@ OF_ROUTER = {
 }
 LOOK = """import dataclasses, json, sys
 sys.path.insert(0, "/source")
-from trivet.branches.certificate import look_after
+from trivet.branches.certificate import renew_certificate as look_after
 print(json.dumps(dataclasses.asdict(look_after(retry="--retry" in sys.argv))))"""
 
 

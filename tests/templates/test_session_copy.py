@@ -47,7 +47,7 @@ def test_every_cache_frontend_and_preload_key_gets_the_prefix(node: Node) -> Non
     ]"""
     node.write("/tmp/env.php", f"<?php return ['cache' => ['frontend' => {frontends}]];")
     for prefix in ("t0123456789a_", "tfedcba98765_"):
-        node.run("php", "-r", magento.SETTLE, "--", "/tmp/env.php", "/none", "", prefix).check_returncode()
+        node.run("php", "-r", magento.REWRITE_ENV_PHP, "--", "/tmp/env.php", "/none", "", prefix).check_returncode()
         found = json.loads(node.run("php", "-r", "echo json_encode(require '/tmp/env.php');").stdout)["cache"][
             "frontend"
         ]

@@ -18,7 +18,7 @@ from trivet.changes.rollout.services.gateway import ANNOUNCED_SECONDS
 from trivet.node.agent.alerts import Alerts
 from trivet.node.agent.heal import Settings
 from trivet.node.health.config import KEEPALIVED_ALIVE, NodeConfig
-from trivet.node.services.gateway.facts import KEEPALIVED_SILENCE_SECONDS
+from trivet.node.services.gateway.facts import KEEPALIVED_TIMEOUT_SECONDS
 from trivet.node.services.proxy.haproxy import BACKEND_SERVICES
 from trivet.node.specs.registry import SETTINGS, terms_of
 
@@ -511,7 +511,7 @@ def test_keepalived_gives_the_sign_of_life_that_the_agents_look_for(production: 
     text = production.written("gateway", NODES[0])["/etc/keepalived/keepalived.conf"].content
     script = re.search(r"vrrp_script alive \{\s+script \"/usr/bin/touch (\S+)\"\s+interval (\d+)", text)
     assert script and script[1] == str(KEEPALIVED_ALIVE)
-    assert 3 * int(script[2]) < KEEPALIVED_SILENCE_SECONDS
+    assert 3 * int(script[2]) < KEEPALIVED_TIMEOUT_SECONDS
     # A script that nobody tracks is never run.
     assert len(re.findall(r"track_script \{[^}]*\balive\b", text)) == 1
 

@@ -149,7 +149,7 @@ def _proxies_see(cluster: Cluster, server: str, status: str) -> Cluster:
     return cluster
 
 
-def silent(cluster: Cluster, name: str, service: str) -> Cluster:
+def hung(cluster: Cluster, name: str, service: str) -> Cluster:
     """Return the cluster with one service running but not responding."""
     if service in ("cache", "session"):
         hung = RedisInstance(error="10.0.0.1:6380: timed out")

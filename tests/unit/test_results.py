@@ -11,20 +11,20 @@ from pathlib import Path
 import pytest
 
 from trivet import results
-from trivet.results import ResultKind, leave
+from trivet.results import ResultKind, save_results
 
 
 def test_writes_nothing_without_a_results_directory(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.delenv(results.FOLDER_VARIABLE, raising=False)
+    monkeypatch.delenv(results.DIRECTORY_VARIABLE, raising=False)
     monkeypatch.chdir(tmp_path)
-    assert leave(ResultKind.PROBE, {"requests": 1}) is None
+    assert save_results(ResultKind.PROBE, {"requests": 1}) is None
     assert list(tmp_path.iterdir()) == []
 
 
 def test_writes_a_file_with_commit_machine_and_time(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setenv(results.FOLDER_VARIABLE, str(tmp_path / "new"))
+    monkeypatch.setenv(results.DIRECTORY_VARIABLE, str(tmp_path / "new"))
     monkeypatch.setenv(results.NOTE_VARIABLE, "unit tests beside it")
-    path = leave(ResultKind.CHANGE, {"requests": 9_640})
+    path = save_results(ResultKind.CHANGE, {"requests": 9_640})
     assert path is not None and path.name.endswith("-change.json")
     found = json.loads(path.read_text())
     assert found["format"] == 1

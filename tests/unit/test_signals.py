@@ -9,11 +9,11 @@ from types import FrameType
 
 import pytest
 
-from trivet.signals import ended_by_signals, shielded
+from trivet.signals import defer_signals, interrupt_on_termination
 
 
 def test_sigterm_raises_keyboard_interrupt() -> None:
-    with pytest.raises(KeyboardInterrupt), ended_by_signals(), ended_by_signals():
+    with pytest.raises(KeyboardInterrupt), interrupt_on_termination(), interrupt_on_termination():
         os.kill(os.getpid(), signal.SIGTERM)
     assert signal.getsignal(signal.SIGTERM) is signal.SIG_DFL
 
@@ -26,7 +26,7 @@ def test_keeps_an_existing_handler() -> None:
 
     before = signal.signal(signal.SIGTERM, heed)
     try:
-        with ended_by_signals():
+        with interrupt_on_termination():
             os.kill(os.getpid(), signal.SIGTERM)
         assert heeded == [signal.SIGTERM] and signal.getsignal(signal.SIGTERM) is heed
     finally:
@@ -36,7 +36,7 @@ def test_keeps_an_existing_handler() -> None:
 def test_defers_a_signal_until_the_block_ends() -> None:
     done = []
     before = signal.getsignal(signal.SIGINT)
-    with pytest.raises(KeyboardInterrupt), shielded():
+    with pytest.raises(KeyboardInterrupt), defer_signals():
         os.kill(os.getpid(), signal.SIGINT)
         done.append("undone")
     assert done == ["undone"]

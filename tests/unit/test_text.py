@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from trivet.text import LONGEST_LINE, lines_of, visible
+from trivet.text import MAX_LINE_LENGTH, escape_controls, read_lines
 
 QUICK = settings(derandomize=True, max_examples=200, deadline=None)
 CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
@@ -21,15 +21,15 @@ ANY = st.text(st.characters() | st.sampled_from("\x1b\x9b\r\n\x07[]0;m"))
 @QUICK
 @given(PRINTED)
 def test_leaves_plain_text_unchanged(text: str) -> None:
-    assert visible(text) == text
+    assert escape_controls(text) == text
 
 
 @QUICK
 @given(ANY)
 def test_leaves_no_control_characters(text: str) -> None:
-    shown = visible(text)
+    shown = escape_controls(text)
     assert not CONTROL.search(shown)
-    assert visible(shown) == shown
+    assert escape_controls(shown) == shown
     shown.encode()
 
 
@@ -46,18 +46,18 @@ def test_leaves_no_control_characters(text: str) -> None:
     ],
 )
 def test_removes_colors_and_escapes_the_rest(said: str, shown: str) -> None:
-    assert visible(said) == shown
+    assert escape_controls(said) == shown
 
 
 def test_splits_at_every_kind_of_line_ending() -> None:
     said = "ä\x0c\x85\u2028|\r\n\n 10%\r 20%\r\nlast".encode() + b"\xff"
-    assert list(lines_of(io.BytesIO(said))) == ["ä\x0c\x85\u2028|", "", " 10%", " 20%", "last\ufffd"]
-    assert list(lines_of(io.BytesIO(b""))) == []
+    assert list(read_lines(io.BytesIO(said))) == ["ä\x0c\x85\u2028|", "", " 10%", " 20%", "last\ufffd"]
+    assert list(read_lines(io.BytesIO(b""))) == []
 
 
 @pytest.mark.parametrize("end", ["", "\n", "\nx"])
 def test_splits_an_overlong_line(end: str) -> None:
-    long = "ab" * LONGEST_LINE
-    found = list(lines_of(io.BytesIO((long + end).encode())))
-    assert max(map(len, found)) == LONGEST_LINE
+    long = "ab" * MAX_LINE_LENGTH
+    found = list(read_lines(io.BytesIO((long + end).encode())))
+    assert max(map(len, found)) == MAX_LINE_LENGTH
     assert "".join(found) == long + end.strip()

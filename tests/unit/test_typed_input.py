@@ -10,19 +10,19 @@ from dataclasses import replace
 import pytest
 
 from tests.unit.environments import environment
-from trivet.changes.sync.domains import moves_of
-from trivet.changes.sync.keys import given_keys
+from trivet.changes.sync.domains import parse_host_mapping
+from trivet.changes.sync.keys import parse_keys
 from trivet.errors import InputError
 from trivet.machines.ansible.variables import check_name
-from trivet.machines.app_access.application import _within
-from trivet.machines.providers.hetzner.folder import checked_token
-from trivet.model.action_table import VERBS
+from trivet.machines.app_access.application import _relative_mount_path
+from trivet.machines.providers.hetzner.folder import validate_token
+from trivet.model.action_table import ACTIONS
 from trivet.node.specs.registry import terms_of
 from trivet.operations import cache
 from trivet.operations.backup_store import BackupStore
 from trivet.operations.mail import relay_variables
 from trivet.release.runtime.mail import blocked_port
-from trivet.user_input import duration, host_of, is_host, secret_line
+from trivet.user_input import is_host, parse_duration, parse_host, read_secret_line
 
 SHOP = replace(environment(), domains=("shop.example.com",), terms=terms_of({"cache_enabled": True}))
 OLD, NEW = "a" * 32, "base64" + base64.b64encode(bytes(range(224, 256))).decode()
@@ -42,13 +42,13 @@ OLD, NEW = "a" * 32, "base64" + base64.b64encode(bytes(range(224, 256))).decode(
     }.items(),
 )
 def test_duration(text: str, seconds: int) -> None:
-    assert duration(text) == seconds
+    assert parse_duration(text) == seconds
 
 
 @pytest.mark.parametrize("text", ["", "5", "0m", "-1h", "1.5h", "1month", "h", "1h30", "9" * 5000 + "s"])
 def test_invalid_duration(text: str) -> None:
     with pytest.raises(InputError, match="not a valid duration"):
-        duration(text)
+        parse_duration(text)
 
 
 @pytest.mark.parametrize(
@@ -60,13 +60,13 @@ def test_invalid_duration(text: str) -> None:
     ],
 )
 def test_host(text: str) -> None:
-    assert host_of(text) == "shop.example.com"
-    assert moves_of([f"{text}=https://new.example/"]) == {"shop.example.com": "new.example"}
+    assert parse_host(text) == "shop.example.com"
+    assert parse_host_mapping([f"{text}=https://new.example/"]) == {"shop.example.com": "new.example"}
 
 
 @pytest.mark.parametrize("text", ["https://a.example/shop", "a.example:8443", "ftp://a.example", "a@b.example", ""])
 def test_rejects_more_than_a_host_name(text: str) -> None:
-    assert not is_host(host_of(text))
+    assert not is_host(parse_host(text))
 
 
 @pytest.mark.parametrize(
@@ -90,12 +90,12 @@ def test_mail_relay(text: str, host: str, port: int | None) -> None:
 
 @pytest.mark.parametrize("content", ["pä ss\n".encode(), "pä ss\r\n".encode("utf-8-sig"), "pä ss\r\n".encode("utf-16")])
 def test_piped_secret(content: bytes) -> None:
-    assert secret_line(io.BytesIO(content)) == "pä ss"
+    assert read_secret_line(io.BytesIO(content)) == "pä ss"
 
 
 @pytest.mark.parametrize("form", ['"{}"', "\ufeff{}\r\n", "'{}' ", "`{}`", "{}\u200b", "“{}”"])
 def test_token(form: str) -> None:
-    assert checked_token(form.format("t" * 64), "input") == "t" * 64
+    assert validate_token(form.format("t" * 64), "input") == "t" * 64
 
 
 @pytest.mark.parametrize(
@@ -113,13 +113,13 @@ def test_token(form: str) -> None:
     ],
 )
 def test_keys(form: str) -> None:
-    assert given_keys(form.format(OLD, NEW), "file") == (OLD, NEW)
+    assert parse_keys(form.format(OLD, NEW), "file") == (OLD, NEW)
 
 
 def test_a_stray_word_before_the_keys_needs_force() -> None:
     with pytest.raises(InputError, match="key 1 of 2"):
-        given_keys(f"old {NEW}", "file")
-    assert given_keys(f"old {NEW}", "file", force=True) == ("old", NEW)
+        parse_keys(f"old {NEW}", "file")
+    assert parse_keys(f"old {NEW}", "file", force=True) == ("old", NEW)
 
 
 @pytest.mark.parametrize(
@@ -130,7 +130,7 @@ def test_a_stray_word_before_the_keys_needs_force() -> None:
     ],
 )
 def test_page(text: str) -> None:
-    assert cache.page_address(SHOP, text).geturl() == "https://shop.example.com/sale.html"
+    assert cache.normalize_url(SHOP, text).geturl() == "https://shop.example.com/sale.html"
 
 
 @pytest.mark.parametrize(
@@ -151,11 +151,11 @@ def test_rejects_an_invalid_environment_variable_name(name: str) -> None:
     "text", ["./pub/media", "pub/media/", "/app/pub/media", "pub//media", "pub/./media", " pub/media"]
 )
 def test_mount(text: str) -> None:
-    assert _within(text) == "pub/media"
+    assert _relative_mount_path(text) == "pub/media"
 
 
 def checked(verb: str, name: str, value: object) -> str:
-    form = VERBS[verb].form
+    form = ACTIONS[verb].form
     assert form is not None
     return next(item for item in form.arguments if item.name == name).checked(value)
 

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from trivet.user_input import NoTextError, host, is_host, misread, near, value_of
+from trivet.user_input import NotUtf8Error, decode_value, did_you_mean, find_confusable, host, is_host
 
 TEXTS = st.text(st.characters(exclude_categories=["Cs"], exclude_characters="\ufeff"))
 
@@ -17,13 +17,13 @@ TEXTS = st.text(st.characters(exclude_categories=["Cs"], exclude_characters="\uf
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 @given(text=TEXTS, end=st.sampled_from(["", "\n", "\r\n"]))
 def test_decodes_a_value_from_a_file(encoding: str, text: str, end: str) -> None:
-    assert value_of((text + end).encode(encoding)) == text.rstrip("\r\n")
+    assert decode_value((text + end).encode(encoding)) == text.rstrip("\r\n")
 
 
 @pytest.mark.parametrize("content", ["ü".encode("cp1252"), codecs.BOM_UTF16_LE + b"a"])
 def test_reports_a_wrong_encoding_with_its_position(content: bytes) -> None:
-    with pytest.raises(NoTextError, match=r"^line 1, column 1: byte 0xF[CF] is not UTF-8"):
-        value_of(content)
+    with pytest.raises(NotUtf8Error, match=r"^line 1, column 1: byte 0xF[CF] is not UTF-8"):
+        decode_value(content)
 
 
 @pytest.mark.parametrize(
@@ -39,14 +39,14 @@ def test_reports_a_wrong_encoding_with_its_position(content: bytes) -> None:
     ],
 )
 def test_finds_confusable_characters_in_a_command(command: str, index: int | None) -> None:
-    found = misread(command)
+    found = find_confusable(command)
     assert (found[0] if found else None) == index
 
 
 @given(st.text(max_size=80))
 def test_no_command_raises(command: str) -> None:
     # must not raise
-    misread(command)
+    find_confusable(command)
 
 
 @pytest.mark.parametrize(
@@ -70,5 +70,9 @@ def test_rejects_an_invalid_host(name: str) -> None:
 
 
 def test_suggestions_ignore_case() -> None:
-    assert near("SHARED", ["local", "shared"]) == near("share", ["local", "shared"]) == "; did you mean `shared`?"
-    assert near("other", ["local", "shared"]) == ""
+    assert (
+        did_you_mean("SHARED", ["local", "shared"])
+        == did_you_mean("share", ["local", "shared"])
+        == "; did you mean `shared`?"
+    )
+    assert did_you_mean("other", ["local", "shared"]) == ""

@@ -18,7 +18,7 @@ from tests.failures.commands import Run, healthy, on, record, trivet
 from trivet.api import Environment, measured
 from trivet.machines.lab import LabState
 from trivet.node.specs.debian import BOOKWORM, TRIXIE
-from trivet.operations.demo_project import shop_for
+from trivet.operations.demo_project import copy_demo_shop
 
 RATE = 35.0
 NODE_SECONDS = 1800.0
@@ -33,7 +33,7 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabState]:
     trivet("lab", "down", name)
     trivet("lab", "up", name, "--like", "production", "--release", BOOKWORM.name, timeout=1800)
     trivet("converge", name, timeout=1800)
-    project = shop_for(BOOKWORM.name, tmp_path_factory.mktemp("project") / "shop")
+    project = copy_demo_shop(BOOKWORM.name, tmp_path_factory.mktemp("project") / "shop")
     trivet("deploy", name, str(project), "--yes", timeout=1800)
     state = LabState.load(name)
     with package_repository.serve() as settings:

@@ -23,7 +23,7 @@ from tests.failures.commands import healthy, on, trivet
 from tests.failures.store import back_up, backed_up_here
 from trivet.machines.lab import LabState
 from trivet.node.specs.debian import TRIXIE
-from trivet.operations.demo_project import shop_for
+from trivet.operations.demo_project import copy_demo_shop
 
 SERIES = package_repository.SERIES
 SETTINGS_FILE = "group_vars/all/sources.yml"
@@ -124,7 +124,7 @@ def test_removing_the_series_does_not_upgrade_the_database(lab: LabState, comman
 
 def test_a_backup_is_verified_and_restored(lab: LabState, tmp_path: Path) -> None:
     node = lab.nodes[0].name
-    trivet("deploy", lab.name, str(shop_for(TRIXIE.name, tmp_path / "shop")), "--yes", timeout=1800)
+    trivet("deploy", lab.name, str(copy_demo_shop(TRIXIE.name, tmp_path / "shop")), "--yes", timeout=1800)
     sql(node, "CREATE DATABASE saved; CREATE TABLE saved.t (id INT PRIMARY KEY); INSERT INTO saved.t VALUES (1), (2)")
     back_up(lab)
     trivet("backup", "verify", lab.name, timeout=1800)

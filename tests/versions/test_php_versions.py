@@ -36,7 +36,7 @@ from trivet.machines.lab import LabState
 from trivet.machines.remote import Nodes
 from trivet.node.services.application.instance import Instance
 from trivet.operations.build_settings import build_settings
-from trivet.operations.deploy import PATIENCE_SECONDS
+from trivet.operations.deploy import DEPLOY_TIMEOUT_SECONDS
 from trivet.paths import collection_root
 
 pytestmark = pytest.mark.piece(number=2)
@@ -116,7 +116,7 @@ def assert_runs(lab: LabState, version: str, loaded: set[str], absent: set[str])
 
 def under_probe(lab: LabState, work: Callable[[Listener], DeployReport]) -> DeployReport:
     description = Environment.load(lab.name).description
-    report, result = measured(description, RATE, work, patience=PATIENCE_SECONDS, listener=print)
+    report, result = measured(description, RATE, work, patience=DEPLOY_TIMEOUT_SECONDS, listener=print)
     assert report.total.failures == 0, report.failures
     assert report.total.requests > 0
     return result
@@ -213,15 +213,15 @@ def test_a_branch_changes_php_and_keeps_its_data(integration: Integration, tmp_p
         return branch
 
     def query(statement: str) -> str:
-        return containers.ask("mysql", ["mariadb", "--skip-column-names", "--execute", statement]).strip()
+        return containers.run_command("mysql", ["mariadb", "--skip-column-names", "--execute", statement]).strip()
 
     branch = push("8.2", "gmp")
     containers = Containers(branch)
     assert branch.debian == "trixie"
     assert query("SELECT VERSION()").startswith("10.11.")
     query("CREATE DATABASE kept; CREATE TABLE kept.answer AS SELECT 42")
-    containers.ask("app", ["sh", "-c", "echo kept >$(dirname $(find /srv/shared -name hook.json))/mark"])
+    containers.run_command("app", ["sh", "-c", "echo kept >$(dirname $(find /srv/shared -name hook.json))/mark"])
 
     push("8.4", "bz2")
     assert query("SELECT * FROM kept.answer") == "42"
-    assert containers.ask("app", ["trivet-agent", "application", "shell", "cat", "var/mark"]).strip() == "kept"
+    assert containers.run_command("app", ["trivet-agent", "application", "shell", "cat", "var/mark"]).strip() == "kept"

@@ -9,7 +9,7 @@ import tempfile
 from pathlib import Path
 
 from trivet.containers.image import MMDEBSTRAP, PACKAGES, Recipe
-from trivet.containers.machine import CACHE_DIRECTORY, debian_mirror, proxy_of_packages
+from trivet.containers.machine import CACHE_DIRECTORY, apt_proxy_environment, debian_mirror
 from trivet.containers.shell import run
 from trivet.machines.lab.search_packages import ensure_search_package
 from trivet.node.specs.debian import DEFAULT
@@ -66,7 +66,7 @@ def _build(recipe: Recipe, staging: Path) -> Path:
         f"deb {mirror} {recipe.release} main",
         f"deb {security} {recipe.release}-security main",
     ]
-    run(command, timeout=3600, environment={**os.environ, **proxy_of_packages()})
+    run(command, timeout=3600, environment={**os.environ, **apt_proxy_environment()})
     image.mkdir()
     for name in ("vmlinuz", "initrd.img"):
         shutil.copy(tree / name, image)

@@ -14,7 +14,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from tests.vm.image import ENABLE_UNITS, ensure_image
-from trivet.containers.shell import attempt, run
+from trivet.containers.shell import run, run_unchecked
 from trivet.errors import GridError
 from trivet.machines.lab import package_cache
 from trivet.model import Size
@@ -87,7 +87,7 @@ class Machine:
             "ssh_genkeytypes": ["ed25519"],
             "manage_etc_hosts": True,
             "apt": {"preserve_sources_list": True},
-            "write_files": [{"path": path, "content": text} for path, text in package_cache.files(HOST).items()],
+            "write_files": [{"path": path, "content": text} for path, text in package_cache.client_files(HOST).items()],
             "fs_setup": [{"device": "/dev/vdb", "filesystem": "ext4"}],
             "mounts": [["/dev/vdb", VOLUME, "ext4", "defaults,nofail", "0", "2"]],
             "runcmd": [ENABLE_UNITS],
@@ -144,7 +144,9 @@ class Machine:
     def attempt(self, script: str, timeout: float = TIMEOUT_SECONDS) -> subprocess.CompletedProcess[str]:
         """Run a shell script as root."""
         options = ["-F", str(self.ssh_config), "-o", "ConnectTimeout=60", "-o", "ServerAliveInterval=60"]
-        return attempt(["ssh", *options, f"{LOGIN}@{ADDRESS}", "sudo sh -c", shlex.quote(script)], timeout=timeout)
+        return run_unchecked(
+            ["ssh", *options, f"{LOGIN}@{ADDRESS}", "sudo sh -c", shlex.quote(script)], timeout=timeout
+        )
 
     def run(self, script: str) -> str:
         """Run a shell script as root, require success, and return its output."""

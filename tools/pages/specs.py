@@ -6,8 +6,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from trivet.node.specs.contract import Days, Limit, Listen, Name, NameBy, Peer, Place, Port, Term
-from trivet.node.specs.registry import BACKENDS, CONTRACTS, SERVICES, SETTINGS
+from trivet.node.specs.registry import BACKENDS, SERVICES, SETTINGS, SPECS
+from trivet.node.specs.service_spec import Days, Limit, Listen, Name, NameBy, Peer, Place, Port, SpecValue
 
 WHO = {
     Peer.PUBLIC: "anyone",
@@ -26,7 +26,7 @@ def services() -> str:
 
 def ports() -> str:
     """Every port by its number."""
-    found = [(port, contract.service) for contract in CONTRACTS for port in contract.all_ports]
+    found = [(port, contract.service) for contract in SPECS for port in contract.all_ports]
     rows = [
         (number(port), setting(port), service, what(port), listens(port), opened(port), "yes" if web(port) else "")
         for port, service in sorted(found, key=lambda item: item[0].default)
@@ -41,7 +41,7 @@ def number(port: Port) -> str:
     return text if port.protocols == ("tcp",) else f"{text} ({', '.join(each.upper() for each in port.protocols)})"
 
 
-def setting(term: Term[int]) -> str:
+def setting(term: SpecValue[int]) -> str:
     """The variable by which it is set; empty for what is fixed."""
     return f"`{term.name}`" if term.setting else ""
 
@@ -69,7 +69,7 @@ def web(port: Port) -> bool:
 
 def places() -> str:
     """Every path that a contract has."""
-    found = [place for contract in CONTRACTS for place in contract.places]
+    found = [place for contract in SPECS for place in contract.places]
     rows = [(f"`{place.default}`", place.what, f"`{place.name}`" if place.setting else "") for place in found]
     return table(("path", "purpose", "setting"), rows)
 
@@ -100,7 +100,7 @@ def settings() -> str:
     return table(("variable", "default", "type", "description", "can change later"), rows)
 
 
-def default(term: Term[Any]) -> str:
+def default(term: SpecValue[Any]) -> str:
     """The default; by what it follows from, where that makes a difference."""
     if isinstance(term, NameBy):
         return ", ".join(_value(value, other) for other, value in term.defaults.items())

@@ -32,7 +32,9 @@ def save(name: str) -> None:
         return
     folder = Path(os.environ["TRIVET_TEST_LOGS"], re.sub(r"[^\w.-]+", "-", name)[:120])
     try:
-        machines = [item.name for item in instances.listed().values() if item.grid in labs and item.state == "Running"]
+        machines = [
+            item.name for item in instances.list_instances().values() if item.grid in labs and item.state == "Running"
+        ]
     except TrivetError as error:
         print(f"cannot save the logs of {', '.join(labs)}: {error}")
         return

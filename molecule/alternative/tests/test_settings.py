@@ -18,8 +18,8 @@ import yaml
 from testinfra.host import Host
 
 from trivet.machines.lab import LabState
-from trivet.node.specs.contract import Peer
-from trivet.node.specs.registry import for_roles, opened, settings_of, terms_of
+from trivet.node.specs.registry import for_roles, open_ports, settings_of, terms_of
+from trivet.node.specs.service_spec import Peer
 
 VARIABLES = Path(__file__).parents[1] / "inventory/group_vars/all/alternative.yml"
 SET: dict[str, Any] = yaml.safe_load(VARIABLES.read_text(encoding="utf-8"))
@@ -41,7 +41,9 @@ def test_every_backend_finds_its_servers(nodes: list[Host], lab: LabState) -> No
 def test_the_firewall_opens_the_ports_that_were_set(nodes: list[Host]) -> None:
     rules = nodes[0].check_output("nft list chain inet trivet input")
     line = next(line for line in rules.splitlines() if "@nodes tcp dport" in line)
-    assert numbers(re.findall(r"[\d-]+", line.partition("{")[2].partition("}")[0])) == numbers(opened(TERMS, Peer.NODE))
+    assert numbers(re.findall(r"[\d-]+", line.partition("{")[2].partition("}")[0])) == numbers(
+        open_ports(TERMS, Peer.NODE)
+    )
 
 
 def numbers(spans: Iterable[str]) -> set[int]:

@@ -16,7 +16,7 @@ from tests.deploying import RATE
 from trivet.api import measured
 from trivet.changes.backup.backups import create
 from trivet.changes.backup.restore import Restore, RestoreScope, RestoreTarget, plan
-from trivet.changes.backup.verify import prove
+from trivet.changes.backup.verify import verify_backup
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import LabState
 from trivet.model import Environment
@@ -39,7 +39,7 @@ def made(lab: LabState) -> Backup:
     report, backup = measured(
         environment,
         RATE,
-        lambda _heard: create(environment, "", anywhere=False, tell=print),
+        lambda _heard: create(environment, "", anywhere=False, log=print),
         before=5.0,
         listener=print,
     )
@@ -78,13 +78,13 @@ def test_a_backup_knows_its_rows_to_the_moment(made: Backup, nodes: list[Host]) 
 
 
 def test_a_damaged_store_fails_the_proof(environment: Environment, damaged: None) -> None:
-    _, proof = prove(environment, "", print)
+    _, proof = verify_backup(environment, "", print)
     assert not proof.good
     assert proof.problems
 
 
 def test_a_whole_one_passes_it(environment: Environment, made: Backup) -> None:
-    backup, proof = prove(environment, made.id, print)
+    backup, proof = verify_backup(environment, made.id, print)
     assert (backup.id, proof.problems, proof.good) == (made.id, (), True)
     assert "health_check.php" in proof.page
 

@@ -54,7 +54,7 @@ class Backups:
         until = time.monotonic() + SECONDS
         while True:
             try:
-                return api.create(self.environment, "", anywhere=False, tell=print)
+                return api.create(self.environment, "", anywhere=False, log=print)
             except RemoteError as error:
                 if "makes a backup just now" not in str(error) or time.monotonic() > until:
                     raise
@@ -170,7 +170,7 @@ def test_a_clock_that_is_set_back_holds_none_up(backups: Backups) -> None:
     backups.node.check_output("systemctl start trivet-backup")
     (made,) = backups.ids() - before - {ahead}
     assert plan(backups.environment, RestoreTarget(RestoreScope.EVERYTHING, moment=LATEST)).backup.id == made
-    assert api.forget(backups.environment, [ahead]) == [ahead]
+    assert api.delete(backups.environment, [ahead]) == [ahead]
     assert ahead not in backups.ids()
 
 
@@ -211,11 +211,11 @@ def damaged(backups: Backups) -> Iterator[None]:
 
 
 def test_a_damaged_store_fails_the_proof_and_a_new_one_passes(backups: Backups, damaged: None) -> None:
-    assert not api.prove(backups.environment, "", print)[1].good
+    assert not api.verify_backup(backups.environment, "", print)[1].good
     assert "cannot be restored" in backups.told()
     # What docs/how-to/backups.md has an operator do.
     with backups.settings(repository=f"{backups.repository}another"):
         backups.agent("backup store")
         backups.create()
-        assert api.prove(backups.environment, "", print)[1].good
+        assert api.verify_backup(backups.environment, "", print)[1].good
         assert "cannot be restored" not in backups.told()

@@ -16,11 +16,11 @@ from testinfra.host import Host
 
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import LabState
-from trivet.node.specs.contract import Listen, Peer, Port, SettingValues
 from trivet.node.specs.database import IST_PORT, SST_PORT
 from trivet.node.specs.files import BRICK_PORTS
 from trivet.node.specs.host import MAIL_PORT
-from trivet.node.specs.registry import CONTRACTS, opened
+from trivet.node.specs.registry import SPECS, open_ports
+from trivet.node.specs.service_spec import Listen, Peer, Port, SettingValues
 
 NMAP = "nmap -sS -sU -n -Pn --max-retries 1 -oX -"
 INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get --quiet=2 --yes --no-install-recommends install nmap"
@@ -69,11 +69,11 @@ def span(terms: SettingValues, port: Port) -> set[int]:
 
 
 def every_port(terms: SettingValues) -> list[Port]:
-    return list(terms.ports(CONTRACTS))
+    return list(terms.ports(SPECS))
 
 
 def documented(terms: SettingValues, *peers: Peer, protocol: str = "tcp") -> set[int]:
-    return numbers(span for peer in peers for span in opened(terms, peer, protocol))
+    return numbers(span for peer in peers for span in open_ports(terms, peer, protocol))
 
 
 def answers(report: str) -> Answers:
@@ -107,7 +107,7 @@ def test_services_listen_where_their_contracts_say_and_nothing_else_does(
 
 def test_strangers_find_the_public_ports_alone(lab: LabState, terms: SettingValues, untracked: None) -> None:
     subprocess.run(INSTALL, shell=True, check=True)
-    ports = f"T:1-65535,U:1-1024,{','.join(sorted(opened(terms, Peer.NODE, 'udp')))}"
+    ports = f"T:1-65535,U:1-1024,{','.join(sorted(open_ports(terms, Peer.NODE, 'udp')))}"
     # Without a rate it waits for an answer to each packet that is dropped.
     scan = f"{NMAP} --min-rate 30000 --source-port {SOURCE_PORT} -p {ports} {lab.nodes[0].address}"
     report = subprocess.run(scan.split(), capture_output=True, text=True, check=True, timeout=120).stdout

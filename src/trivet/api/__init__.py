@@ -19,8 +19,8 @@ if TYPE_CHECKING:
     from trivet.api.grid import Branch, Grid
     from trivet.api.lab import Lab
     from trivet.api.monitoring import Cache, Metrics
-    from trivet.chaos import chosen as chaos_scenarios
     from trivet.chaos import run_chaos
+    from trivet.chaos import select_scenarios as chaos_scenarios
     from trivet.machines.ansible import PlaybookEvent, known_environments, load_environment
     from trivet.operations.agents import pause, resume
     from trivet.operations.builds import build_release, clear_build_cache, prepare_for_builds

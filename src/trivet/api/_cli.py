@@ -10,31 +10,45 @@ from trivet.api._lazy import LazyModule
 
 if TYPE_CHECKING:
     from trivet.changes.deploy import WHAT_HAPPENS as DEPLOY_STEPS
-    from trivet.changes.rollout.rotations import refuse
+    from trivet.changes.rollout.rotations import raise_if_refused
     from trivet.changes.run.lease import run_owner
-    from trivet.changes.scaling.plan import WHAT_HAPPENS as SCALING_STEPS
+    from trivet.changes.scaling.plan import STEP_DESCRIPTIONS as SCALING_STEPS
     from trivet.changes.scaling.plan import machine_of
     from trivet.changes.sync.dumps import is_production
-    from trivet.changes.sync.keys import given_keys
-    from trivet.chaos import Scenario, ScenarioResult, lab_of
-    from trivet.chaos.events import Injecting, ManualRepair, RowMade, ScenarioBegan, SuiteNoted, Undone
+    from trivet.changes.sync.keys import parse_keys
+    from trivet.chaos import Scenario, ScenarioResult, require_lab
+    from trivet.chaos.events import (
+        FaultReverted,
+        Injecting,
+        ManualRepair,
+        ScenarioFinished,
+        ScenarioStarted,
+        SuiteMessage,
+    )
     from trivet.chaos.table import COLUMNS, cells
-    from trivet.metrics.formatting import ROUTE_COLUMNS, amount, period, route_cells, statement_told
-    from trivet.operations.deploy import PATIENCE_SECONDS as DEPLOY_TIMEOUT_SECONDS
-    from trivet.operations.integration import acting_person, passed_on, qualified_branch, serve_waker
+    from trivet.metrics.formatting import ROUTE_COLUMNS, amount, describe_statement, period, route_cells
+    from trivet.operations.deploy import DEPLOY_TIMEOUT_SECONDS
+    from trivet.operations.integration import acting_person, grid_command, qualified_branch, serve_auto_resume
     from trivet.operations.load import describe_removed
-    from trivet.operations.load_test import PATIENCE_SECONDS as REQUEST_TIMEOUT_SECONDS
-    from trivet.operations.magento import VARIABLE as CRYPT_KEY
+    from trivet.operations.load_test import REQUEST_TIMEOUT_SECONDS
+    from trivet.operations.magento import CRYPT_KEY
     from trivet.operations.mail import relay_user, relay_variables
-    from trivet.operations.new_inventory import is_taken
-    from trivet.operations.projects import own_environment
-    from trivet.operations.provisioning import NETWORK, VOLUME_GB, begun, checked_token, has_token, keep_access
-    from trivet.operations.provisioning import check as check_request
+    from trivet.operations.new_inventory import is_path_in_use
+    from trivet.operations.projects import load_user_environment
+    from trivet.operations.provisioning import (
+        NETWORK,
+        VOLUME_GB,
+        check_request,
+        has_token,
+        load_existing_inventory,
+        store_credentials,
+        validate_token,
+    )
     from trivet.operations.push import receive_from_hook
     from trivet.operations.recover import SERVICES as RECOVERABLE_SERVICES
     from trivet.operations.runs import SHOWN_RUNS
-    from trivet.probe.arguments import mix_of
-    from trivet.probe.workloads import CONTRACTS, contract_named
+    from trivet.probe.arguments import resolve_mix
+    from trivet.probe.workloads import CONTRACTS, get_workload
     from trivet.probe.workloads import DEFAULT as DEFAULT_CONTRACT
     from trivet.probe.workloads.pages import PAGES
     from trivet.release.project.cleaning import FILE as RULES_FILE
@@ -56,43 +70,43 @@ __all__ = [
     "SCALING_STEPS",
     "SHOWN_RUNS",
     "VOLUME_GB",
+    "FaultReverted",
     "Injecting",
     "ManualRepair",
-    "RowMade",
     "Scenario",
-    "ScenarioBegan",
+    "ScenarioFinished",
     "ScenarioResult",
-    "SuiteNoted",
-    "Undone",
+    "ScenarioStarted",
+    "SuiteMessage",
     "acting_person",
     "amount",
-    "begun",
     "blocked_port",
     "cells",
     "check_request",
-    "checked_token",
-    "contract_named",
     "describe_removed",
-    "given_keys",
+    "describe_statement",
+    "get_workload",
+    "grid_command",
     "has_token",
+    "is_path_in_use",
     "is_production",
-    "is_taken",
-    "keep_access",
-    "lab_of",
+    "load_existing_inventory",
+    "load_user_environment",
     "machine_of",
-    "mix_of",
-    "own_environment",
-    "passed_on",
+    "parse_keys",
     "period",
     "qualified_branch",
+    "raise_if_refused",
     "receive_from_hook",
-    "refuse",
     "relay_user",
     "relay_variables",
+    "require_lab",
+    "resolve_mix",
     "route_cells",
     "run_owner",
-    "serve_waker",
-    "statement_told",
+    "serve_auto_resume",
+    "store_credentials",
+    "validate_token",
 ]
 
 sys.modules[__name__].__class__ = LazyModule

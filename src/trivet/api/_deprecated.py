@@ -14,20 +14,61 @@ SOURCES = {
     "changes": "changes.rollout.rotations changes.rollout.change changes.rollout.plan changes.run.events"
     " changes.scaling operations.load_test api._cli",
     "chaos": "chaos chaos.events chaos.table",
-    "deploy": "operations.deploy changes.deploy release.build",
+    "deploy": "operations.deploy changes.deploy changes.deploy.source release.build",
     "doctor": "operations.doctor machines.doctor",
     "dumps": "changes.sync.dumps",
     "inside": "machines.app_access.application machines.app_access.crons machines.app_access.logs",
     "labs": "machines.lab machines.ansible containers.machine",
     "measure": "operations.load_test",
-    "probes": "operations.load_test operations.probe probe.workloads api._cli",
+    "probes": "operations.load_test operations.probe probe.workloads results api._cli",
     "renting": "operations.provisioning",
     "shop": "operations.demo_project",
     "sync": "operations.sync",
     "verdict": "node.status.assess node.health.findings",
 }
 """The modules that now define each submodule's names. Unlisted submodules moved to ``trivet.operations``."""
-RENAMED = {"renting.Market": "ProviderCatalog", "renting.Wish": "ProvisionRequest"}
+RENAMED = {
+    "activities": "listed=list_activities",
+    "agents": "AgentsAnswer=AgentsResult",
+    "alerts": "alert_of_grid=send_grid_alert",
+    "backups": "Aim=RestoreScope Proof=Verification Wish=RestoreTarget forget=delete listed=list_backups"
+    " prove=verify_backup prove_next=verify_next_backup",
+    "builds": "application_named=select_application",
+    "cache": "Copy=CachedCopy Explanation=CacheExplanation page_address=normalize_url",
+    "changes": "LeaseTold=LeaseEvent ProbeBegan=ProbeStarted ProbeSeen=ProbeProgress RunBegan=RunStarted"
+    " StepBegan=StepStarted refuse=raise_if_refused ROTATION_STEPS=STEP_DESCRIPTIONS",
+    "chaos": "Mending=ManualRepair Row=ScenarioResult RowMade=ScenarioFinished ScenarioBegan=ScenarioStarted"
+    " SuiteNoted=SuiteMessage Undone=FaultReverted chosen=select_scenarios lab_of=require_lab",
+    "clean": "LeftFlag=StaleFlag Leftovers=StaleFlags refuse=check_removable",
+    "deploy": "PATIENCE_SECONDS=DEPLOY_TIMEOUT_SECONDS Ready=PlannedDeploy planned=build_and_plan_checked"
+    " ready=build_and_plan release_store=release_store",
+    "dumps": "DefinersRemoved=DefinerFilter plain=decompressed",
+    "events": "event_text=format_event",
+    "inside": "Inside=ApplicationClient crons=list_crons enter=connect_to_application"
+    " first=first_reachable_node login=login_command",
+    "integration": "acting=record_activity begin_branch=create_git_branch described=describe_environment"
+    " here=local_integration integration_here=local_integration_as located=locate_environment"
+    " merged=merge_branch named=resolve_branch passed_on=grid_command project_of=resolve_project"
+    " refuse_branch=check_branch_name serve_waker=serve_auto_resume",
+    "magento": "VARIABLE=CRYPT_KEY Address=BaseUrl Keys=EncryptionKeys given_keys=parse_keys",
+    "mail": "Sent=SentMail keep_password=store_password",
+    "measure": "at_entrances=probe_settings_for",
+    "metrics": "statement_told=describe_statement",
+    "new_inventory": "Kind=EnvironmentKind Rented=ProviderSettings Answers=InventoryRequest is_taken=is_path_in_use"
+    " files_of=inventory_files",
+    "probes": "PATIENCE_SECONDS=REQUEST_TIMEOUT_SECONDS at_entrances=probe_settings_for climb=ramp_up"
+    " contract_named=get_workload customers=summarize_probe mix_of=resolve_mix"
+    " leave_result=save_results",
+    "push": "ClientGone=ClientDisconnected",
+    "recover": "services=selected_services order=repair_command",
+    "renting": "begun=load_existing_inventory check=check_request checked_token=validate_token"
+    " keep_access=store_credentials rental_of=resources_for Market=ProviderCatalog"
+    " Wish=ProvisionRequest",
+    "shop": "shop_for=copy_demo_shop",
+    "upload": "Uploaded=UploadResult",
+    "verdict": "Verdict=HealthReport",
+}
+"""Each submodule's renamed names, as ``old=new``."""
 PREFIX = "trivet.api."
 
 
@@ -50,7 +91,7 @@ class DeprecatedModules:
 
         def look_up(name: str) -> Any:
             sources = () if name.startswith("__") else SOURCES.get(short, f"operations.{short}").split()
-            current = RENAMED.get(f"{short}.{name}", name)
+            current = dict(pair.split("=") for pair in RENAMED.get(short, "").split()).get(name, name)
             for source in sources:
                 if hasattr(source_module := importlib.import_module(f"trivet.{source}"), current):
                     return getattr(source_module, current)

@@ -10,14 +10,14 @@ from typing import Any, TypeVar
 
 from trivet.api.environment import Environment
 from trivet.branches.variables import Variable
-from trivet.changes.run.events import Listener, Progressed, unheard
+from trivet.changes.run.events import Listener, Progressed, ignore_event
 from trivet.changes.run.lease import run_owner
 from trivet.errors import InputError
 from trivet.machines.app_access import crons
-from trivet.machines.app_access.application import enter
+from trivet.machines.app_access.application import connect_to_application
 from trivet.operations import magento, variables
 from trivet.operations.grid_proxy import on_grid
-from trivet.operations.magento import Address, Keys
+from trivet.operations.magento import BaseUrl, EncryptionKeys
 
 Result = TypeVar("Result")
 
@@ -105,9 +105,9 @@ class Crons:
 
     def list(self) -> dict[str, Any]:
         """Return the crons, the node that runs them, and any pause."""
-        return crons.crons(self._environment.description)
+        return crons.list_crons(self._environment.description)
 
-    def run(self, name: str, *, listener: Listener = unheard) -> int:
+    def run(self, name: str, *, listener: Listener = ignore_event) -> int:
         """Run a cron now, and return its exit code."""
         return crons.run_cron(self._environment.description, name, lambda node, line: listener(Progressed(node, line)))
 
@@ -126,16 +126,18 @@ class Magento:
     def __init__(self, environment: Environment, *, application: str = "") -> None:
         self._environment, self._application = environment, application
 
-    def check_keys(self) -> Keys:
+    def check_keys(self) -> EncryptionKeys:
         """Test the current keys against the database's encrypted settings."""
-        return magento.check_keys(enter(self._environment.description, application=self._application))
+        return magento.check_keys(connect_to_application(self._environment.description, application=self._application))
 
-    def set_keys(self, keys: Sequence[str], *, force: bool = False) -> Keys:
+    def set_keys(self, keys: Sequence[str], *, force: bool = False) -> EncryptionKeys:
         """Set the keys, oldest first. Without ``force``, they must decrypt the database's settings."""
         result = magento.set_keys(self._environment.description, keys, application=self._application, force=force)
         self._environment.reload()
         return result
 
-    def domains(self, changes: Sequence[str] = ()) -> list[Address]:
+    def domains(self, changes: Sequence[str] = ()) -> list[BaseUrl]:
         """List the base URLs, after renaming each host that is given as OLD=NEW."""
-        return magento.domains(enter(self._environment.description, application=self._application), changes)
+        return magento.domains(
+            connect_to_application(self._environment.description, application=self._application), changes
+        )

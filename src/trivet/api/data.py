@@ -12,13 +12,13 @@ from typing import IO
 
 from trivet.api.environment import Environment
 from trivet.changes.load.previous import Previous
-from trivet.changes.run.events import Listener, Transferred, log_to, unheard
+from trivet.changes.run.events import Listener, Transferred, ignore_event, log_to
 from trivet.errors import InputError, RemoteError
-from trivet.machines.app_access.application import ApplicationClient, DumpChoice, enter
+from trivet.machines.app_access.application import ApplicationClient, DumpChoice, connect_to_application
 from trivet.operations import dump
 from trivet.operations.application import run
-from trivet.operations.load import Load, Loaded, PreviousDatabase, seekable, warnings_of
-from trivet.operations.upload import Uploaded, upload
+from trivet.operations.load import Load, LoadResult, PreviousDatabase, load_warnings, seekable
+from trivet.operations.upload import UploadResult, upload
 
 
 class Database:
@@ -38,7 +38,7 @@ class Database:
 
     @cached_property
     def _client(self) -> ApplicationClient:
-        return enter(self._environment.description, self._node, application=self._application)
+        return connect_to_application(self._environment.description, self._node, application=self._application)
 
     @property
     def name(self) -> str:
@@ -55,7 +55,7 @@ class Database:
 
     def exec_client(self, sql: str = "", *, terminal: bool = False) -> None:
         """Replace this process with the database's client."""
-        self._client.client(self._relationship, ["--execute", sql] if sql else [], terminal=terminal).take_over()
+        self._client.client(self._relationship, ["--execute", sql] if sql else [], terminal=terminal).replace_process()
 
     def dump(
         self,
@@ -65,11 +65,13 @@ class Database:
         exclude_tables: Sequence[str] = (),
         schema_only: bool = False,
         compress: bool = False,
-        listener: Listener = unheard,
+        listener: Listener = ignore_event,
     ) -> None:
         """Write a consistent snapshot as SQL, to a new file or a stream. A file named *.gz is compressed."""
         choice = DumpChoice(tuple(tables), tuple(exclude_tables), schema_only)
-        with dump.opened(Path(target) if isinstance(target, str | os.PathLike) else target, compress=compress) as out:
+        with dump.open_target(
+            Path(target) if isinstance(target, str | os.PathLike) else target, compress=compress
+        ) as out:
             self._client.dump(self._relationship, out, lambda count: listener(Transferred("dump", count)), choice)
 
     def load(
@@ -79,8 +81,8 @@ class Database:
         replace: bool = False,
         partial: bool = False,
         approve: Callable[[list[str]], object] = lambda warnings: None,
-        listener: Listener = unheard,
-    ) -> Loaded:
+        listener: Listener = ignore_event,
+    ) -> LoadResult:
         """Load a dump into a scratch database, verify it, and swap its tables in.
 
         Args:
@@ -100,7 +102,7 @@ class Database:
                 stream = stack.enter_context(seekable(source)) if is_checked else source
             load = Load(self._client, self._relationship, name, replace, partial, log_to(listener))
             plans = load.examine(stream, lambda count: listener(Transferred("check", count))) if is_checked else None
-            approve([line for plan in plans or () for line in warnings_of(plan)])
+            approve([line for plan in plans or () for line in load_warnings(plan)])
             return load.run(stream, lambda count: listener(Transferred("load", count)), plans)
 
     def previous(self) -> Previous | None:
@@ -123,20 +125,32 @@ class Mounts:
         self._environment, self._node, self._application = environment, node, application
 
     def _client(self, mount: str = "") -> ApplicationClient:
-        return enter(self._environment.description, self._node, mount=mount, application=self._application)
+        return connect_to_application(
+            self._environment.description, self._node, mount=mount, application=self._application
+        )
 
     def list(self) -> dict[str, bool]:
         """Return whether all nodes share each mount, by path."""
         return self._client().mounts
 
     def download(
-        self, mount: str, target: str | os.PathLike[str], *, exclude: Sequence[str] = (), listener: Listener = unheard
+        self,
+        mount: str,
+        target: str | os.PathLike[str],
+        *,
+        exclude: Sequence[str] = (),
+        listener: Listener = ignore_event,
     ) -> int:
         """Copy a mount's files to a local directory, and return their number. Removes nothing."""
         return self._client(mount).download(mount, Path(target), exclude, log_to(listener))
 
     def upload(
-        self, mount: str, source: str | os.PathLike[str], *, exclude: Sequence[str] = (), listener: Listener = unheard
-    ) -> Uploaded:
+        self,
+        mount: str,
+        source: str | os.PathLike[str],
+        *,
+        exclude: Sequence[str] = (),
+        listener: Listener = ignore_event,
+    ) -> UploadResult:
         """Copy the new and changed files of a local directory into a mount. Removes nothing."""
         return upload(self._client(mount), mount, Path(source), exclude, log_to(listener))

@@ -52,7 +52,7 @@ class Environment:
     @classmethod
     def locate(cls, name: str) -> Environment:
         """Like ``load``, but also accept PROJECT:BRANCH, whose containers are started."""
-        return cls(operations.application.located(name))
+        return cls(operations.application.locate_environment(name))
 
     def reload(self) -> None:
         """Read the inventory again before the next operation. Methods that change it do this themselves."""
@@ -116,21 +116,21 @@ class Environment:
 
     def provider_price(self, *, listener: types.Listener = _ignore) -> tuple[types.Price, list[str]]:
         """Return the monthly price of its Hetzner resources, and those that do not exist yet."""
-        rental = operations.provisioning.rental_of(self.description, _lines(listener))
+        rental = operations.provisioning.resources_for(self.description, _log_to(listener))
         return rental.price(), rental.missing()
 
     def create_machines(self, *, listener: types.Listener = _ignore) -> None:
         """Create the missing Hetzner resources, which are billed from now on. Converge next."""
-        operations.provisioning.rental_of(self.description, _lines(listener)).make()
+        operations.provisioning.resources_for(self.description, _log_to(listener)).provision()
         self.reload()
 
     def wait_for_balancer(self, *, listener: types.Listener = _ignore) -> None:
         """Wait until Hetzner's load balancer sends requests to the converged nodes."""
-        operations.provisioning.rental_of(self.description, _lines(listener)).await_customers()
+        operations.provisioning.resources_for(self.description, _log_to(listener)).wait_until_serving()
 
     def prepare_destroy(self, *, listener: types.Listener = _ignore) -> types.PreparedDestroy:
         """List what ``destroy`` would remove."""
-        return operations.provisioning.PreparedDestroy(self.description, _lines(listener))
+        return operations.provisioning.PreparedDestroy(self.description, _log_to(listener))
 
     def destroy(self, *, listener: types.Listener = _ignore) -> None:
         """Remove all its Hetzner resources. The data is lost."""
@@ -272,11 +272,11 @@ class Environment:
         """Like ``run``, but replace this process. Without ``argv``, start a shell."""
         operations.application.shell(
             self.description, argv, node, application, machine=machine, terminal=terminal
-        ).take_over()
+        ).replace_process()
 
     def relationships(self) -> dict[str, dict[str, Any]]:
         """List the application's services and their addresses, without passwords."""
-        return operations.application.enter(self.description).relationships
+        return operations.application.connect_to_application(self.description).relationships
 
     def log_names(self) -> tuple[str, ...]:
         """List the application's logs."""
@@ -304,24 +304,24 @@ class Environment:
             anywhere: Use the database writer's node if no other is eligible.
         """
         return operations.backups.create(
-            self.description, keep or "", anywhere=anywhere, tell=lambda *line: listener(types.Progressed(*line))
+            self.description, keep or "", anywhere=anywhere, log=lambda *line: listener(types.Progressed(*line))
         )
 
     def backups(self) -> types.BackupListing:
         """List the backups in the repository."""
-        return operations.backups.listed(self.description)
+        return operations.backups.list_backups(self.description)
 
     def verify_backup(
         self, id: str | None = None, *, listener: types.Listener = _ignore
     ) -> tuple[types.Backup, types.Verification]:
         """Restore a backup, by default the newest, into a local container, and check it. Requires root."""
-        return operations.backups.prove(self.description, id or "", _lines(listener))
+        return operations.backups.verify_backup(self.description, id or "", _log_to(listener))
 
     def verify_due_backup(
         self, *, listener: types.Listener = _ignore
     ) -> tuple[types.Backup, types.Verification] | None:
         """Verify the newest backup, unless that has been done."""
-        return operations.backups.prove_next(self.description, _lines(listener))
+        return operations.backups.verify_next_backup(self.description, _log_to(listener))
 
     def stop_backup(self) -> list[str]:
         """Stop a running backup, and return the nodes that were running one."""
@@ -329,7 +329,7 @@ class Environment:
 
     def delete_backups(self, ids: Sequence[str]) -> list[str]:
         """Delete backups by id or name, and return their ids."""
-        return operations.backups.forget(self.description, ids)
+        return operations.backups.delete(self.description, ids)
 
     def plan_restore(self, request: types.RestoreRequest) -> types.RestorePlan:
         """Return what ``restore`` would do."""
@@ -549,12 +549,12 @@ class Environment:
 
     def check_clean(self, shown: types.StaleFlags, *, force: bool = False) -> None:
         """Raise ``TrivetError`` if a running or interrupted change still needs these flags."""
-        operations.clean.refuse(self.description, shown, force=force)
+        operations.clean.check_removable(self.description, shown, force=force)
 
     def clean(self, shown: types.StaleFlags, *, force: bool = False) -> types.Cleaned:
         """Remove the flags that ``left_behind`` listed. With ``force``, also those of an interrupted change."""
         return operations.clean.clean(self.description, shown, force=force)
 
 
-def _lines(listener: types.Listener) -> Callable[[str], None]:
+def _log_to(listener: types.Listener) -> Callable[[str], None]:
     return lambda text: listener(types.Logged(text))

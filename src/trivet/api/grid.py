@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import asdict, dataclass
 from typing import Any, TypeVar
 
-from trivet.changes.run.events import Listener, log_to, unheard
+from trivet.changes.run.events import Listener, ignore_event, log_to
 from trivet.operations import activities, branches, grid
 from trivet.operations.branches import LocalBranch
 from trivet.operations.grid_proxy import on_grid
@@ -35,14 +35,14 @@ class Grid:
         argv = ["environment", "list", "--json", "--project", self.project]
         return self._run(argv, lambda: branches.list_all(self.project))
 
-    def resume_all(self, *, listener: Listener = unheard) -> dict[str, Any]:
+    def resume_all(self, *, listener: Listener = ignore_event) -> dict[str, Any]:
         """Start every branch environment that was not paused explicitly."""
         argv = ["environment", "wake", "--all", "--json"]
         return self._run(argv, lambda: branches.resume_all(log_to(listener)), listener)
 
     def activities(self, environment: str = "", *, limit: int = 20) -> list[dict[str, Any]]:
         """List the pushes and other actions on ENV or PROJECT:BRANCH, newest first."""
-        return activities.listed(environment or self.project, limit)
+        return activities.list_activities(environment or self.project, limit)
 
     def activity_log(self, environment: str = "", activity: str = "") -> str:
         """Return the log of an activity; by default, of the newest."""
@@ -54,18 +54,20 @@ class Grid:
 
     def machines(self) -> list[dict[str, Any]]:
         """List each machine's state, memory and number of environments."""
-        return self._run(self._argv("list", "--json"), lambda: {"machines": grid.listed(grid.grid_here())})["machines"]
+        return self._run(self._argv("list", "--json"), lambda: {"machines": grid.list_machines(grid.local_grid())})[
+            "machines"
+        ]
 
-    def evacuate(self, machine: str, *, accept_data_loss: bool = False, listener: Listener = unheard) -> None:
+    def evacuate(self, machine: str, *, accept_data_loss: bool = False, listener: Listener = ignore_event) -> None:
         """Move all environments off a machine. If it is lost, they restart from their last replica."""
         argv = self._argv("evacuate", machine, "--json", *["--yes"] * accept_data_loss)
         self._run(argv, lambda: grid.evacuate(machine, log_to(listener), accept_data_loss=accept_data_loss), listener)
 
     def readmit(self, machine: str) -> None:
         """Let an evacuated machine host environments again."""
-        self._run(self._argv("restore", machine), lambda: grid.grid_here().readmit(machine))
+        self._run(self._argv("restore", machine), lambda: grid.local_grid().readmit(machine))
 
-    def replicate(self, *, listener: Listener = unheard) -> None:
+    def replicate(self, *, listener: Listener = ignore_event) -> None:
         """Copy the data of each environment to another machine."""
         self._run(self._argv("replicate", "--json"), lambda: grid.replicate(log_to(listener)), listener)
 
@@ -77,7 +79,7 @@ class Grid:
     def _argv(self, *argv: str) -> list[str]:
         return ["grid", *argv, "--env", self.project]
 
-    def _run(self, argv: Sequence[str], local: Callable[[], Result], listener: Listener = unheard) -> Result:
+    def _run(self, argv: Sequence[str], local: Callable[[], Result], listener: Listener = ignore_event) -> Result:
         return on_grid("", self.project, argv, local, log_to(listener))
 
 
@@ -93,11 +95,11 @@ class Branch:
     name: str
     project: str = ""
 
-    def create(self, parent: str = "main", *, listener: Listener = unheard) -> dict[str, Any]:
+    def create(self, parent: str = "main", *, listener: Listener = ignore_event) -> dict[str, Any]:
         """Create the environment with a copy of its parent's code and data."""
         return self._run(["branch", "--json"], [self.name, parent], lambda local: local.create(parent), listener)
 
-    def push(self, source: str, *, application: str = "", listener: Listener = unheard) -> dict[str, Any]:
+    def push(self, source: str, *, application: str = "", listener: Listener = ignore_event) -> dict[str, Any]:
         """Build and deploy a directory or commit on the grid machine."""
         command = ["environment", "push", "--json", "--application", application]
         return self._run(command, [source, self.name], lambda local: local.push(source, application), listener)
@@ -106,19 +108,19 @@ class Branch:
         """Return its state, release, URL and containers."""
         return self._action("info --json", LocalBranch.info)
 
-    def activate(self, *, listener: Listener = unheard) -> dict[str, Any]:
+    def activate(self, *, listener: Listener = ignore_event) -> dict[str, Any]:
         """Recreate an inactive environment with its parent's current data."""
         return self._action("activate --json", LocalBranch.activate, listener=listener)
 
-    def redeploy(self, *, listener: Listener = unheard) -> dict[str, Any]:
+    def redeploy(self, *, listener: Listener = ignore_event) -> dict[str, Any]:
         """Deploy its release again, with the current variables."""
         return self._action("redeploy --json", LocalBranch.redeploy, listener=listener)
 
-    def merge(self, target: str = "", *, listener: Listener = unheard) -> dict[str, Any]:
+    def merge(self, target: str = "", *, listener: Listener = ignore_event) -> dict[str, Any]:
         """Merge it into a branch, by default its parent, and deploy that branch."""
         return self._action("merge --json", lambda local: local.merge(target), target, listener=listener)
 
-    def sync(self, *, code: bool = False, data: bool = False, listener: Listener = unheard) -> dict[str, Any]:
+    def sync(self, *, code: bool = False, data: bool = False, listener: Listener = ignore_event) -> dict[str, Any]:
         """Merge the parent's code, replace all data with the parent's, or both."""
         scope = ["code"] * code + ["data"] * data
         return self._action(
@@ -133,7 +135,7 @@ class Branch:
         """Return the creation time of each snapshot, by name."""
         return dict(self._action("snapshot list --json", LocalBranch.snapshots)["snapshots"])
 
-    def restore_snapshot(self, name: str, *, listener: Listener = unheard) -> dict[str, Any]:
+    def restore_snapshot(self, name: str, *, listener: Listener = ignore_event) -> dict[str, Any]:
         """Replace all its data with a snapshot, and redeploy."""
         command = "snapshot restore --json --yes"
         return self._action(command, lambda local: local.restore_snapshot(name), name, listener=listener)
@@ -155,7 +157,7 @@ class Branch:
         self._action("delete --yes", LocalBranch.delete)
 
     def _action(
-        self, command: str, action: Callable[[LocalBranch], Result], *arguments: str, listener: Listener = unheard
+        self, command: str, action: Callable[[LocalBranch], Result], *arguments: str, listener: Listener = ignore_event
     ) -> Result:
         return self._run(["environment", *command.split()], [self.name, *arguments], action, listener)
 

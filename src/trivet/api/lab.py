@@ -6,7 +6,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from trivet.api.environment import Environment
-from trivet.changes.run.events import Listener, log_to, unheard
+from trivet.changes.run.events import Listener, ignore_event, log_to
 from trivet.machines import lab
 from trivet.machines.ansible import ensure_secrets, load_environment
 from trivet.machines.lab import LabStatus
@@ -27,7 +27,7 @@ class Lab:
         grid_machines: int = 0,
         balancer: bool = False,
         edges: int = 0,
-        listener: Listener = unheard,
+        listener: Listener = ignore_event,
     ) -> Environment:
         """Create the lab's machines and secrets, or repair an incomplete lab. Converge it next.
 
@@ -50,7 +50,7 @@ class Lab:
         environment.reload()
         return environment
 
-    def down(self, *, listener: Listener = unheard) -> None:
+    def down(self, *, listener: Listener = ignore_event) -> None:
         """Remove the lab's machines, network and files, if it exists."""
         lab.Lab(self.name).down(log_to(listener))
 

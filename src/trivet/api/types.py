@@ -51,24 +51,20 @@ if TYPE_CHECKING:
     from trivet.operations.alerts import SentAlert
     from trivet.operations.application import LogLine, Logs
     from trivet.operations.backup_store import BackupStore
-    from trivet.operations.cache import Explanation as CacheExplanation
-    from trivet.operations.cache import NodeCache
+    from trivet.operations.cache import CacheExplanation, NodeCache
     from trivet.operations.clean import Cleaned, StaleFlag, StaleFlags
     from trivet.operations.deploy import PreparedDeploy
     from trivet.operations.events import Timeline
     from trivet.operations.grid import DataLossError
-    from trivet.operations.load import Loaded as LoadResult
-    from trivet.operations.magento import Address as BaseUrl
-    from trivet.operations.magento import Keys as EncryptionKeys
-    from trivet.operations.mail import Sent as SentMail
-    from trivet.operations.new_inventory import Answers as InventoryRequest
-    from trivet.operations.new_inventory import Kind as EnvironmentKind
-    from trivet.operations.new_inventory import Shop
+    from trivet.operations.load import LoadResult
+    from trivet.operations.magento import BaseUrl, EncryptionKeys
+    from trivet.operations.mail import SentMail
+    from trivet.operations.new_inventory import EnvironmentKind, InventoryRequest, Shop
     from trivet.operations.provisioning import Offer, PreparedDestroy, ProvisionRequest, Resource
     from trivet.operations.recover import Recovery, RecoveryPlan
     from trivet.operations.restore import RestoreRequest
     from trivet.operations.sync import PreparedSync
-    from trivet.operations.upload import Uploaded as UploadResult
+    from trivet.operations.upload import UploadResult
     from trivet.probe import ProbeReport, ProbeSettings
     from trivet.probe.capacity import Capacity
     from trivet.probe.capacity import Step as CapacityStep

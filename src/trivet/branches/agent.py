@@ -9,7 +9,7 @@ from pathlib import Path
 
 import trivet
 from trivet.branches.containers import APPLICATION, Containers
-from trivet.changes.rollout.agents import READ, own_starter
+from trivet.changes.rollout.agents import PRINT_AGENT_MAIN, expected_agent_main
 from trivet.node.agent import archive
 from trivet.node.specs.host import AGENT_ARCHIVE, AGENT_PROGRAM
 from trivet.paths import collection_root
@@ -25,13 +25,16 @@ systemctl try-restart --no-block trivet-cron.service
 INSTALL_WRAPPER = 'cat >"$1.new"; chmod --reference="$1" "$1.new"; mv "$1.new" "$1"'
 
 
-def update_agent(containers: Containers, say: Callable[[str], None]) -> None:
+def update_agent(containers: Containers, log: Callable[[str], None]) -> None:
     """Replace an outdated agent, left by an earlier Trivet version, a snapshot or a parent environment."""
-    if containers.ask(APPLICATION, ["python3", "-I", "-S", "-c", READ]).strip() == own_starter():
+    if (
+        containers.run_command(APPLICATION, ["python3", "-I", "-S", "-c", PRINT_AGENT_MAIN]).strip()
+        == expected_agent_main()
+    ):
         return
-    say("  updating the agent")
+    log("  updating the agent")
     # Install the wrapper first, because the archive's version decides whether the update runs again.
     wrapper = (collection_root() / "roles" / "agent" / "templates" / "trivet-agent.j2").read_text(encoding="utf-8")
-    containers.ask(APPLICATION, ["sh", "-ec", INSTALL_WRAPPER, "sh", str(AGENT_PROGRAM.default)], stdin=wrapper)
+    containers.run_command(APPLICATION, ["sh", "-ec", INSTALL_WRAPPER, "sh", str(AGENT_PROGRAM.default)], stdin=wrapper)
     encoded_archive = base64.b64encode(archive.build(Path(trivet.__file__).parent)).decode()
-    containers.ask(APPLICATION, ["sh", "-ec", INSTALL, "sh", str(AGENT_ARCHIVE.default)], stdin=encoded_archive)
+    containers.run_command(APPLICATION, ["sh", "-ec", INSTALL, "sh", str(AGENT_ARCHIVE.default)], stdin=encoded_archive)

@@ -21,13 +21,13 @@ from trivet.branches.state import ACTIVE, APPLICATION_NUMBER, BranchEnvironment
 from trivet.errors import TrivetError
 from trivet.node.specs.web import NGINX_PORT
 
-LOOK_SECONDS = 15.0
-ANSWERS_SECONDS = 60.0
+CHECK_INTERVAL_SECONDS = 15.0
+RESUME_TIMEOUT_SECONDS = 60.0
 POLL_SECONDS = 0.1
 
 
-def idle(
-    environments: list[BranchEnvironment], asked: frozenset[str], now: float, seconds: float
+def idle_environments(
+    environments: list[BranchEnvironment], requested_hosts: frozenset[str], now: float, seconds: float
 ) -> list[BranchEnvironment]:
     """Return the running environments with no recent request, push or login.
 
@@ -40,13 +40,13 @@ def idle(
         for item in environments
         if item.state == ACTIVE
         and not item.asleep
-        and item.host not in asked
+        and item.host not in requested_hosts
         and (not item.used or (seconds > 0 and now - item.used >= seconds))
     ]
 
 
-def first_due(
-    environments: list[BranchEnvironment], slept: Mapping[str, float], now: float, seconds: float
+def next_due_for_cron(
+    environments: list[BranchEnvironment], paused_at: Mapping[str, float], now: float, seconds: float
 ) -> BranchEnvironment | None:
     """Return the paused environment with the most overdue cron job, among those paused for at least ``seconds``.
 
@@ -61,12 +61,12 @@ def first_due(
         if item.state == ACTIVE
         and item.asleep
         and 0 < item.next_cron <= now
-        and now - slept.get(item.id, 0.0) >= seconds
+        and now - paused_at.get(item.id, 0.0) >= seconds
     ]
     return min(due, key=lambda item: item.next_cron, default=None)
 
 
-class Waker:
+class AutoResumeService:
     """The service on the grid machine that pauses and resumes environments.
 
     Args:
@@ -80,79 +80,81 @@ class Waker:
         self._port = port
         self._idle_seconds = idle_seconds
         self._cron_seconds = cron_seconds
-        self._slept: dict[str, float] = {}
+        self._paused_at: dict[str, float] = {}
 
     def serve(self) -> None:
         threading.Thread(target=self._watch, daemon=True).start()
         waker = self
 
-        class Handler(_Request):
-            service: ClassVar[Waker] = waker
+        class Handler(_ResumeHandler):
+            service: ClassVar[AutoResumeService] = waker
 
         ThreadingHTTPServer(("127.0.0.1", self._port), Handler).serve_forever()
 
     def _watch(self) -> None:
         while True:
-            time.sleep(LOOK_SECONDS)
-            self._tried(self._start_again)
-            self._tried(self._run_crons)
-            self._tried(self._doze)
+            time.sleep(CHECK_INTERVAL_SECONDS)
+            self._run_logging_errors(self._resume_after_reboot)
+            self._run_logging_errors(self._run_crons)
+            self._run_logging_errors(self._pause_idle)
 
     @staticmethod
-    def _tried(act: Callable[[], None]) -> None:
+    def _run_logging_errors(action: Callable[[], None]) -> None:
         try:
-            act()
+            action()
         except TrivetError as error:
             print(error.message, flush=True)
 
-    def _start_again(self) -> None:
+    def _resume_after_reboot(self) -> None:
         """Resume the environments of other grid machines that rebooted. Those on this machine are resumed at boot."""
-        for item in self._integration.sleeping.stopped():
-            self._integration.sleeping.wake(item.project, item.branch)
+        for item in self._integration.idle_controller.stopped():
+            self._integration.idle_controller.resume(item.project, item.branch)
             print(f"resumed {item.branch} after a reboot of {item.member}", flush=True)
 
-    def _reached(self) -> list[BranchEnvironment]:
-        unreachable = self._integration.members.lost(environments := self._integration.registry.list())
+    def _reachable_environments(self) -> list[BranchEnvironment]:
+        unreachable = self._integration.members.unreachable(environments := self._integration.registry.list())
         return [item for item in environments if item.member not in unreachable]
 
     def _run_crons(self) -> None:
-        environments = self._reached()
-        if self._cron_seconds > 0 and (item := first_due(environments, self._slept, time.time(), self._cron_seconds)):
+        environments = self._reachable_environments()
+        if self._cron_seconds > 0 and (
+            item := next_due_for_cron(environments, self._paused_at, time.time(), self._cron_seconds)
+        ):
             # Set this first, so that a failed resume is not retried immediately.
-            self._slept[item.id] = time.time()
-            self._integration.sleeping.wake_for_crons(item.project, item.branch)
+            self._paused_at[item.id] = time.time()
+            self._integration.idle_controller.resume_for_crons(item.project, item.branch)
             print(f"resumed {item.branch} to run its cron jobs", flush=True)
 
-    def _doze(self) -> None:
+    def _pause_idle(self) -> None:
         if (requested_hosts := router.asked_lately()) is None:
             return
-        for item in idle(self._reached(), requested_hosts, time.time(), self._idle_seconds):
-            self._tried(partial(self._rest, item))
+        for item in idle_environments(self._reachable_environments(), requested_hosts, time.time(), self._idle_seconds):
+            self._run_logging_errors(partial(self._pause_if_unused, item))
 
-    def _rest(self, item: BranchEnvironment) -> None:
-        if self._integration.sleeping.rest(item):
-            self._slept[item.id] = time.time()
+    def _pause_if_unused(self, item: BranchEnvironment) -> None:
+        if self._integration.idle_controller.rest(item):
+            self._paused_at[item.id] = time.time()
             print(f"paused {item.branch}: no recent requests", flush=True)
 
-    def wake(self, host: str) -> bool:
+    def resume_host(self, host: str) -> bool:
         """Resume the environment that serves a host name, and return whether its application responds."""
-        environment = next((item for item in self._integration.registry.list() if item.answers(host)), None)
+        environment = next((item for item in self._integration.registry.list() if item.serves_host(host)), None)
         if environment is None or environment.state != ACTIVE:
             return False
-        self._integration.sleeping.wake(environment.project, environment.branch)
-        deadline = time.monotonic() + ANSWERS_SECONDS
-        while not _answers(environment):
+        self._integration.idle_controller.resume(environment.project, environment.branch)
+        deadline = time.monotonic() + RESUME_TIMEOUT_SECONDS
+        while not _is_responding(environment):
             if time.monotonic() > deadline:
                 return False
             time.sleep(POLL_SECONDS)
         return True
 
 
-def _answers(found: BranchEnvironment) -> bool:
+def _is_responding(environment: BranchEnvironment) -> bool:
     """Return whether the application responds with anything but a gateway error."""
-    connection = http.client.HTTPConnection(found.address(APPLICATION_NUMBER), NGINX_PORT.default, timeout=10)
+    connection = http.client.HTTPConnection(environment.address(APPLICATION_NUMBER), NGINX_PORT.default, timeout=10)
     try:
-        connection.request("HEAD", "/", headers={"Host": found.host})
+        connection.request("HEAD", "/", headers={"Host": environment.host})
         return connection.getresponse().status not in (502, 504)
     except OSError:
         return False
@@ -160,14 +162,14 @@ def _answers(found: BranchEnvironment) -> bool:
         connection.close()
 
 
-class _Request(BaseHTTPRequestHandler):
-    service: ClassVar[Waker]
+class _ResumeHandler(BaseHTTPRequestHandler):
+    service: ClassVar[AutoResumeService]
     protocol_version = "HTTP/1.1"
 
     def _resume_and_redirect(self) -> None:
         host = self.headers.get("Host", "").partition(":")[0].lower()
         try:
-            resumed = self.service.wake(host)
+            resumed = self.service.resume_host(host)
         except TrivetError as error:
             print(f"{host}: {error.message}", flush=True)
             resumed = False

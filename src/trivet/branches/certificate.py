@@ -12,14 +12,14 @@ from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.services.acme.lego import Order
-from trivet.node.services.acme.renew import renew, show
+from trivet.node.services.acme.renew import install_certificate, renew
 from trivet.node.specs.acme import SETTINGS_FILE
 
-SHOWN = FOLDER / "certificate.pem"
-RECORD = FOLDER / "acme.json"
-ACCOUNT = FOLDER / "account.key"
+CERTIFICATE_FILE = FOLDER / "certificate.pem"
+RECORD_FILE = FOLDER / "acme.json"
+ACCOUNT_KEY_FILE = FOLDER / "account.key"
 """The grid machine has its own ACME account, because the environments that share it have different secrets."""
-TOLD = FOLDER / "failure-told"
+FAILURE_REPORTED_FILE = FOLDER / "failure-told"
 """Exists between the alert for a failure and the alert for its recovery."""
 
 
@@ -39,7 +39,7 @@ class Certificate:
     failure: str = ""
 
 
-def look_after(*, retry: bool) -> Certificate:
+def renew_certificate(*, retry: bool) -> Certificate:
     """Renew the certificate if it is due, and install it for the router. A failure keeps the previous one.
 
     Args:
@@ -54,16 +54,21 @@ def look_after(*, retry: bool) -> Certificate:
     if not order.directory:
         return certificate
     try:
-        record = renew(RECORD, replace(order, account_key=_account_key()), retry=retry)
+        record = renew(RECORD_FILE, replace(order, account_key=_account_key()), retry=retry)
         if not record.is_good(order.subject, time.time()):
             return replace(certificate, failure=record.failure)
-        return replace(certificate, ends=record.ends, changed=show(record.pem, SHOWN), failure=record.failure)
+        return replace(
+            certificate,
+            ends=record.ends,
+            changed=install_certificate(record.pem, CERTIFICATE_FILE),
+            failure=record.failure,
+        )
     except (AgentError, OSError) as error:
         return replace(certificate, failure=str(error))
 
 
 def _account_key() -> str:
-    if not ACCOUNT.exists():
+    if not ACCOUNT_KEY_FILE.exists():
         result = run_command(["openssl", "ecparam", "-name", "prime256v1", "-genkey", "-noout"], 30.0)
-        replace_file(ACCOUNT, result.stdout, PRIVATE)
-    return ACCOUNT.read_text(encoding="utf-8")
+        replace_file(ACCOUNT_KEY_FILE, result.stdout, PRIVATE)
+    return ACCOUNT_KEY_FILE.read_text(encoding="utf-8")

@@ -18,28 +18,28 @@ from typing import IO, Any
 from trivet.branches.state import BranchEnvironment, bridge
 from trivet.containers import id_maps
 from trivet.containers.machine import POOL
-from trivet.containers.shell import attempt, run
+from trivet.containers.shell import run, run_unchecked
 from trivet.model.grid import FIRST
-from trivet.text import lines_of
+from trivet.text import read_lines
 
 APPLICATION = "app"
 """Name of the application container."""
-TEMPLATES = "default"
+TEMPLATE_PROJECT = "default"
 """The Incus project that holds the template containers."""
-MADE = "user.trivet.made"
+COMPLETE_KEY = "user.trivet.made"
 """Configuration key that marks a template as complete."""
-PREVIOUS = "--previous"
+PREVIOUS_SUFFIX = "--previous"
 """Name suffix of a container while its data is being replaced."""
-BASE = "branch"
+COPY_SNAPSHOT = "branch"
 """Name of the temporary snapshot from which an environment is copied."""
-REPLICA = "replica-"
+REPLICA_PREFIX = "replica-"
 """Name prefix of replication snapshots, followed by the time in epoch seconds."""
-PROCESSES = 1024
+MAX_PROCESSES = 1024
 IMAGE_MIB = 1536
 """Disk allowance for a container's image and logs."""
 FREEZE_SECONDS = 10.0
 POLL_SECONDS = 0.1
-REPEAT = f'until "$@" >/dev/null 2>&1; do sleep {POLL_SECONDS}; done'
+RETRY_SCRIPT = f'until "$@" >/dev/null 2>&1; do sleep {POLL_SECONDS}; done'
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,31 +50,31 @@ class Limits:
     cpu_percent: int = 100
 
 
-def unprivileged(limits: Limits) -> dict[str, str]:
+def base_config(limits: Limits) -> dict[str, str]:
     """Return the Incus configuration common to all branch containers."""
     return {
-        **id_maps.OWN_ID_MAP,
+        **id_maps.ISOLATED_CONFIG,
         "security.nesting": "false",
         # Trivet decides which containers run, even after a reboot.
         "boot.autostart": "false",
         "limits.memory": f"{limits.memory_mib}MiB",
         "limits.memory.swap": "false",
         "limits.cpu.allowance": f"{limits.cpu_percent}%",
-        "limits.processes": str(PROCESSES),
+        "limits.processes": str(MAX_PROCESSES),
     }
 
 
-def client(member: str) -> tuple[str, ...]:
+def incus_command(member: str) -> tuple[str, ...]:
     """Return the command prefix that runs Incus against a grid machine."""
     return ("env", f"INCUS_REMOTE={member}", "incus") if member else ("incus",)
 
 
-def remote(member: str) -> str:
+def remote_name(member: str) -> str:
     """Return the Incus remote name of a grid machine, as configured on the first machine."""
     return member or "local"
 
 
-def mode(source: str, target: str) -> list[str]:
+def transfer_options(source: str, target: str) -> list[str]:
     """Return the options for a copy between grid machines. Data is relayed by the first machine, which reaches both."""
     return [] if source == target else ["--mode", "relay"]
 
@@ -85,27 +85,27 @@ class Containers:
     def __init__(self, environment: BranchEnvironment) -> None:
         self._environment = environment
         self._project = environment.incus_project
-        self._client = client(environment.member)
+        self._client = incus_command(environment.member)
 
     # ---------------------------------------------------------------- creation and removal
 
-    def ensure_project(self, *, outbound: bool, reached: bool = True) -> None:
+    def ensure_project(self, *, outbound: bool, routed: bool = True) -> None:
         """Create the Incus project and its network if they are missing.
 
         Args:
             routed: False for a standby replica, whose subnet would conflict with that of the live environment.
         """
-        if attempt([*self._client, "project", "show", self._project]).returncode != 0:
+        if run_unchecked([*self._client, "project", "show", self._project]).returncode != 0:
             # The project isolates only containers. Images, profiles and networks are shared with the host.
             shared = ("images", "profiles", "storage.volumes", "storage.buckets", "networks", "networks.zones")
             features = [f"--config=features.{name}=false" for name in shared]
             run([*self._client, "project", "create", self._project, *features])
-        network, address = self._environment.bridge, f"{self._environment.gateway}/24" if reached else "none"
+        network, address = self._environment.bridge, f"{self._environment.gateway}/24" if routed else "none"
         settings = [
             f"ipv4.address={address}",
-            *([f"ipv4.nat={str(outbound).lower()}", "ipv4.dhcp=false"] if reached else []),
+            *([f"ipv4.nat={str(outbound).lower()}", "ipv4.dhcp=false"] if routed else []),
         ]
-        current = attempt([*self._client, "network", "get", network, "ipv4.address"])
+        current = run_unchecked([*self._client, "network", "get", network, "ipv4.address"])
         if current.returncode != 0:
             run([*self._client, "network", "create", network, *settings, "ipv6.address=none"])
         elif current.stdout.strip() != address:
@@ -113,31 +113,31 @@ class Containers:
 
     def states(self) -> dict[str, str]:
         """Return the Incus status of each container, such as ``Running``, by name."""
-        if attempt([*self._client, "project", "show", self._project]).returncode != 0:
+        if run_unchecked([*self._client, "project", "show", self._project]).returncode != 0:
             return {}
-        return {str(row["name"]): str(row["status"]) for row in self._listed()}
+        return {str(row["name"]): str(row["status"]) for row in self._list()}
 
-    def _listed(self, *, previous: bool = False) -> list[dict[str, Any]]:
+    def _list(self, *, previous: bool = False) -> list[dict[str, Any]]:
         """Return each container's configuration and status. More columns would make Incus query every container."""
         rows: list[dict[str, Any]] = json.loads(run(self._incus("list", "--format", "json", "--columns", "ns")))
-        return [row for row in rows if row["name"].endswith(PREVIOUS) == previous]
+        return [row for row in rows if row["name"].endswith(PREVIOUS_SUFFIX) == previous]
 
     def copy_template(self, template: str, name: str, number: int, limits: Limits, init: str) -> None:
         """Create a stopped container from a template, with the IP address that ``number`` selects."""
-        config = {**unprivileged(limits), "raw.lxc": self._lxc(number, init)}
-        self._copied(template, name, TEMPLATES, self._environment.member, config)
+        config = {**base_config(limits), "raw.lxc": self._lxc(number, init)}
+        self._copy(template, name, TEMPLATE_PROJECT, self._environment.member, config)
         self._connect(name, self._environment.address(number))
 
-    def copy_of(self, parent: BranchEnvironment, name: str, number: int, init: str) -> None:
+    def copy_from_parent(self, parent: BranchEnvironment, name: str, number: int, init: str) -> None:
         """Create a stopped container from the parent's snapshot, with its own address and ID map.
 
         The copy is instant on the parent's machine. Copying to another machine transfers all data.
         """
         network = {"network": self._environment.bridge, "ipv4.address": self._environment.address(number)}
         config = {"raw.lxc": self._lxc(number, init)}
-        self._copied(f"{name}/{BASE}", name, parent.incus_project, parent.member, config, network)
+        self._copy(f"{name}/{COPY_SNAPSHOT}", name, parent.incus_project, parent.member, config, network)
 
-    def _copied(
+    def _copy(
         self,
         source: str,
         name: str,
@@ -149,9 +149,11 @@ class Containers:
         target = self._environment.member
         options = [part for key, value in config.items() for part in ("--config", f"{key}={value}")]
         options += [part for key, value in network.items() for part in ("--device", f"eth0,{key}={value}")]
-        names = [f"{remote(member)}:{source}", f"{remote(target)}:{name}"]
+        names = [f"{remote_name(member)}:{source}", f"{remote_name(target)}:{name}"]
         projects = ["--project", project, "--target-project", self._project]
-        id_maps.make(["incus", "copy", *names, *projects, *options, *mode(member, target)], target)
+        id_maps.create_isolated(
+            ["incus", "copy", *names, *projects, *options, *transfer_options(member, target)], target
+        )
 
     def _lxc(self, number: int, init: str) -> str:
         lines = [
@@ -169,20 +171,20 @@ class Containers:
         ]
         run(self._incus("config", "device", "add", name, "eth0", *device))
 
-    def limit_disks(self, wanted: Mapping[str, int]) -> None:
+    def limit_disks(self, sizes_mib: Mapping[str, int]) -> None:
         """Set each container's disk quota to the given MiB plus the allowance for its image."""
-        sizes = {str(row["name"]): row["devices"].get("root", {}).get("size") for row in self._listed()}
-        for name, mebibytes in wanted.items():
+        sizes = {str(row["name"]): row["devices"].get("root", {}).get("size") for row in self._list()}
+        for name, mebibytes in sizes_mib.items():
             if sizes.get(name) != (size := f"{IMAGE_MIB + mebibytes}MiB"):
                 run(self._incus("config", "device", "set", name, "root", f"size={size}"))
 
     def remove(self) -> None:
         """Remove the containers, the network and the project, if they exist."""
-        if attempt([*self._client, "project", "show", self._project]).returncode == 0:
+        if run_unchecked([*self._client, "project", "show", self._project]).returncode == 0:
             self.remove_containers()
             self.remove_previous()
             run([*self._client, "project", "delete", self._project])
-        if attempt([*self._client, "network", "show", self._environment.bridge]).returncode == 0:
+        if run_unchecked([*self._client, "network", "show", self._environment.bridge]).returncode == 0:
             run([*self._client, "network", "delete", self._environment.bridge])
 
     # ---------------------------------------------------------------- starting and stopping
@@ -190,7 +192,7 @@ class Containers:
     def start(self) -> list[str]:
         """Start the containers that are not running, and return their names."""
         stopped = [name for name, state in self.states().items() if state != "Running"]
-        self.each(stopped, self.start_one)
+        self.run_parallel(stopped, self.start_one)
         return stopped
 
     def start_one(self, name: str) -> None:
@@ -199,17 +201,17 @@ class Containers:
     def stop(self) -> None:
         """Stop the running containers gracefully."""
         running = [name for name, state in self.states().items() if state != "Stopped"]
-        self.each(running, lambda name: run(self._incus("stop", "--timeout", "60", name), timeout=90))
+        self.run_parallel(running, lambda name: run(self._incus("stop", "--timeout", "60", name), timeout=90))
 
     @staticmethod
-    def each(names: Iterable[str], action: Callable[[str], object]) -> None:
+    def run_parallel(names: Iterable[str], action: Callable[[str], object]) -> None:
         """Run an action for several containers in parallel."""
         with ThreadPoolExecutor(max_workers=8) as pool:
             list(pool.map(action, names))
 
     # ---------------------------------------------------------------- data
 
-    def snapshot(self, name: str = BASE) -> float:
+    def snapshot(self, name: str = COPY_SNAPSHOT) -> float:
         """Take a consistent snapshot of all containers, and return how many seconds the application was frozen.
 
         Only the application writes to the services, so freezing it stops all writes. An existing snapshot with the same
@@ -222,63 +224,75 @@ class Containers:
         self.drop_snapshot(name)
         started = time.monotonic()
         with self._frozen(states.get(APPLICATION) == "Running"):
-            self.each(states, lambda container: run(self._incus("snapshot", "create", container, name)))
+            self.run_parallel(states, lambda container: run(self._incus("snapshot", "create", container, name)))
         return time.monotonic() - started
 
     @contextmanager
-    def _frozen(self, runs: bool) -> Iterator[None]:
+    def _frozen(self, is_running: bool) -> Iterator[None]:
         try:
-            if runs:
+            if is_running:
                 # A process that is blocked in vfork(2) cannot be frozen until its child calls exec or exits.
                 run(self._incus("pause", APPLICATION), timeout=FREEZE_SECONDS)
             yield
         finally:
-            if runs:
-                attempt(self._incus("resume", APPLICATION))
+            if is_running:
+                run_unchecked(self._incus("resume", APPLICATION))
 
-    def drop_snapshot(self, name: str = BASE) -> None:
+    def drop_snapshot(self, name: str = COPY_SNAPSHOT) -> None:
         """Delete a snapshot if it exists."""
-        self.each(self.states(), lambda container: attempt(self._incus("snapshot", "delete", container, name)))
+        self.run_parallel(
+            self.states(), lambda container: run_unchecked(self._incus("snapshot", "delete", container, name))
+        )
 
     def snapshots(self) -> dict[str, str]:
         """Return the Incus creation time of each user-created snapshot, by name."""
         return {
-            name: created for name, created in self._whole().items() if name != BASE and not name.startswith(REPLICA)
+            name: created
+            for name, created in self._complete_snapshots().items()
+            if name != COPY_SNAPSHOT and not name.startswith(REPLICA_PREFIX)
         }
 
     def replicas(self) -> list[str]:
         """Return the names of the replication snapshots, oldest first."""
-        return [name for name in self._whole() if name.startswith(REPLICA)]
+        return [name for name in self._complete_snapshots() if name.startswith(REPLICA_PREFIX)]
 
-    def _whole(self) -> dict[str, str]:
+    def _complete_snapshots(self) -> dict[str, str]:
         """Return the creation times of the snapshots that exist on every container, sorted by name."""
-        if attempt([*self._client, "project", "show", self._project]).returncode != 0:
+        if run_unchecked([*self._client, "project", "show", self._project]).returncode != 0:
             return {}
         rows = json.loads(run([*self._client, "list", "--project", self._project, "--format", "json"]))
-        rows = [row for row in rows if not row["name"].endswith(PREVIOUS)]
+        rows = [row for row in rows if not row["name"].endswith(PREVIOUS_SUFFIX)]
         per_container = [{item["name"]: item["created_at"] for item in row.get("snapshots") or []} for row in rows]
         common = set.intersection(*map(set, per_container)) if per_container else set()
         return {name: per_container[0][name] for name in sorted(common)}
 
-    def take(self, member: str) -> None:
+    def pull_from(self, member: str) -> None:
         """Copy this environment's containers and their snapshots from another machine, incrementally."""
         source, project = replace(self._environment, member=member), self._project
         names, target = Containers(source).states(), self._environment.member
         for name in self.states().keys() - names.keys():
             run(self._incus("delete", "--force", name))
         for name in names:
-            arguments = [f"{remote(member)}:{name}", f"{remote(target)}:{name}", "--project", project]
-            command = ["incus", "copy", *arguments, "--target-project", project, "--refresh", *mode(member, target)]
-            id_maps.make(command, target)
+            arguments = [f"{remote_name(member)}:{name}", f"{remote_name(target)}:{name}", "--project", project]
+            command = [
+                "incus",
+                "copy",
+                *arguments,
+                "--target-project",
+                project,
+                "--refresh",
+                *transfer_options(member, target),
+            ]
+            id_maps.create_isolated(command, target)
 
     def restore(self, name: str) -> None:
         """Restore all containers from a snapshot, and leave them stopped."""
-        self.each(self.states(), lambda container: attempt(self._incus("stop", "--force", container)))
-        self.each(self.states(), lambda container: run(self._incus("snapshot", "restore", container, name)))
+        self.run_parallel(self.states(), lambda container: run_unchecked(self._incus("stop", "--force", container)))
+        self.run_parallel(self.states(), lambda container: run(self._incus("snapshot", "restore", container, name)))
 
     def remove_containers(self) -> None:
         """Remove the containers and their data, but keep the project and the network."""
-        self.each(self.states(), lambda name: run(self._incus("delete", "--force", name), timeout=180))
+        self.run_parallel(self.states(), lambda name: run(self._incus("delete", "--force", name), timeout=180))
 
     def set_aside(self) -> dict[str, str]:
         """Stop and rename the containers, so that new ones can take their place. Return their addresses."""
@@ -290,20 +304,20 @@ class Containers:
         }
         for name in addresses:
             run(self._incus("config", "device", "remove", name, "eth0"))
-            run(self._incus("rename", name, name + PREVIOUS))
+            run(self._incus("rename", name, name + PREVIOUS_SUFFIX))
         return addresses
 
     def restore_previous(self, addresses: Mapping[str, str]) -> None:
         """Replace the containers with those that :meth:`set_aside` renamed, and leave them stopped."""
         self.remove_containers()
         for name, address in addresses.items():
-            run(self._incus("rename", name + PREVIOUS, name))
+            run(self._incus("rename", name + PREVIOUS_SUFFIX, name))
             self._connect(name, address)
 
     def remove_previous(self) -> None:
         """Remove the containers that :meth:`set_aside` renamed."""
-        names = [row["name"] for row in self._listed(previous=True)]
-        self.each(names, lambda name: run(self._incus("delete", "--force", name), timeout=180))
+        names = [row["name"] for row in self._list(previous=True)]
+        self.run_parallel(names, lambda name: run(self._incus("delete", "--force", name), timeout=180))
 
     # ---------------------------------------------------------------- files and commands
 
@@ -311,21 +325,23 @@ class Containers:
         """Write a file in a running or stopped container. The text goes through standard input, not the arguments."""
         run(self._incus("file", "push", "-q", "-p", "--mode", mode, "-", f"{name}{path}"), stdin=text)
 
-    def show_folder(self, name: str, device: str, source: str, path: str) -> None:
+    def mount_directory(self, name: str, device: str, source: str, path: str) -> None:
         """Mount a host directory read-only in a container, unless the device already exists."""
         devices = run(self._incus("config", "device", "list", name)).split()
         if device not in devices:
             options = ["disk", f"source={source}", f"path={path}", "readonly=true"]
             run(self._incus("config", "device", "add", name, device, *options))
 
-    def hide_folder(self, name: str, device: str) -> None:
+    def unmount_directory(self, name: str, device: str) -> None:
         """Remove a mount from a container, if it exists."""
-        attempt(self._incus("config", "device", "remove", name, device))
+        run_unchecked(self._incus("config", "device", "remove", name, device))
 
-    def folders(self, name: str) -> list[str]:
+    def devices(self, name: str) -> list[str]:
         return run(self._incus("config", "device", "list", name)).split()
 
-    def ask(self, name: str, command: Sequence[str], *, stdin: str | IO[bytes] = "", seconds: float = 120.0) -> str:
+    def run_command(
+        self, name: str, command: Sequence[str], *, stdin: str | IO[bytes] = "", seconds: float = 120.0
+    ) -> str:
         """Run a command as root in a container, and return its output.
 
         Raises:
@@ -333,26 +349,26 @@ class Containers:
         """
         return run(self._exec(name, command), stdin=stdin, timeout=seconds)
 
-    def tried(self, name: str, command: Sequence[str], *, seconds: float = 30.0) -> bool:
+    def try_command(self, name: str, command: Sequence[str], *, seconds: float = 30.0) -> bool:
         """Run a command as root in a container, and return whether it succeeded."""
-        return attempt(self._exec(name, command), timeout=seconds).returncode == 0
+        return run_unchecked(self._exec(name, command), timeout=seconds).returncode == 0
 
-    def until(self, name: str, command: Sequence[str], seconds: float) -> bool:
+    def wait_until(self, name: str, command: Sequence[str], seconds: float) -> bool:
         """Retry a command as root in a container, and return whether it succeeded within ``seconds``.
 
         The loop runs inside the container, because each ``incus exec`` uses more CPU time than the poll interval.
         """
         deadline = time.monotonic() + seconds
         while (remaining := deadline - time.monotonic()) > 0:
-            loop = ["timeout", str(math.ceil(remaining)), "sh", "-c", REPEAT, "sh", *command]
-            if self.tried(name, loop, seconds=remaining + 30):
+            loop = ["timeout", str(math.ceil(remaining)), "sh", "-c", RETRY_SCRIPT, "sh", *command]
+            if self.try_command(name, loop, seconds=remaining + 30):
                 return True
             # The container has not started yet, or has stopped.
             time.sleep(POLL_SECONDS)
         return False
 
-    def follow(
-        self, name: str, command: Sequence[str], tell: Callable[[str], None], *, stdin: str = ""
+    def stream_command(
+        self, name: str, command: Sequence[str], on_stderr: Callable[[str], None], *, stdin: str = ""
     ) -> tuple[int, str]:
         """Run a command as root in a container, stream its standard error, and return its exit code and output."""
         with subprocess.Popen(
@@ -364,33 +380,39 @@ class Containers:
             assert process.stdin is not None and process.stdout is not None and process.stderr is not None
             process.stdin.write(stdin.encode())
             process.stdin.close()
-            for line in lines_of(process.stderr):
-                tell(line)
+            for line in read_lines(process.stderr):
+                on_stderr(line)
             output = process.stdout.read().decode(errors="replace")
             return process.wait(), output
 
     def _exec(self, name: str, command: Sequence[str]) -> list[str]:
         return self._incus("exec", "--force-noninteractive", name, "--", *command)
 
-    def _incus(self, verb: str, *words: str) -> list[str]:
-        return [*self._client, verb, "--project", self._project, *words]
+    def _incus(self, subcommand: str, *words: str) -> list[str]:
+        return [*self._client, subcommand, "--project", self._project, *words]
 
 
-def make_template(name: str, image: str, limits: Limits) -> None:
+def create_template(name: str, image: str, limits: Limits) -> None:
     """Create a stopped template container without a network."""
-    config = [part for key, value in unprivileged(limits).items() for part in ("--config", f"{key}={value}")]
-    id_maps.make(["incus", "init", image, name, "--project", TEMPLATES, "--storage", POOL, "--no-profiles", *config])
+    config = [part for key, value in base_config(limits).items() for part in ("--config", f"{key}={value}")]
+    id_maps.create_isolated(
+        ["incus", "init", image, name, "--project", TEMPLATE_PROJECT, "--storage", POOL, "--no-profiles", *config]
+    )
 
 
 def running_projects(member: str) -> set[str]:
     """Return the Incus projects on a grid machine that have a running application container."""
     arguments = ["list", f"^{APPLICATION}$", "status=running", "--all-projects", "--format", "csv", "--columns", "e"]
-    return set(run([*client(member), *arguments]).split())
+    return set(run([*incus_command(member), *arguments]).split())
 
 
-def remove_strangers(member: str, known: Collection[BranchEnvironment]) -> None:
+def remove_orphans(member: str, known: Collection[BranchEnvironment]) -> None:
     """Remove the Incus projects and networks on a grid machine that belong to none of the ``known`` environments."""
-    incus, projects, networks = client(member), {item.incus_project for item in known}, {item.bridge for item in known}
+    incus, projects, networks = (
+        incus_command(member),
+        {item.incus_project for item in known},
+        {item.bridge for item in known},
+    )
     for project in run([*incus, "project", "list", "--format", "csv", "--columns", "n"]).split("\n"):
         name = project.removesuffix(" (current)")
         if not name.startswith("trivet-") or name in projects:
@@ -405,5 +427,22 @@ def remove_strangers(member: str, known: Collection[BranchEnvironment]) -> None:
 
 def copy_template_to(name: str, member: str) -> None:
     """Copy a template from the first machine to another one, where it is marked as incomplete."""
-    command = ["incus", "copy", f"{remote(FIRST)}:{name}", f"{remote(member)}:{name}", "--project", TEMPLATES]
-    id_maps.make([*command, "--target-project", TEMPLATES, "--config", f"{MADE}=false", *mode(FIRST, member)], member)
+    command = [
+        "incus",
+        "copy",
+        f"{remote_name(FIRST)}:{name}",
+        f"{remote_name(member)}:{name}",
+        "--project",
+        TEMPLATE_PROJECT,
+    ]
+    id_maps.create_isolated(
+        [
+            *command,
+            "--target-project",
+            TEMPLATE_PROJECT,
+            "--config",
+            f"{COMPLETE_KEY}=false",
+            *transfer_options(FIRST, member),
+        ],
+        member,
+    )

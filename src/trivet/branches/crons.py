@@ -27,10 +27,10 @@ class Schedule:
     next: float = 0.0
 
 
-def schedule(containers: Containers) -> Schedule:
+def read_schedule(containers: Containers) -> Schedule:
     """Return the cron schedule of a running environment, or an empty one if its agent does not respond."""
     try:
-        listing = json.loads(containers.ask(APPLICATION, [*CRON, "list"]))
+        listing = json.loads(containers.run_command(APPLICATION, [*CRON, "list"]))
     except (GridError, ValueError):
         return Schedule()
     next_times = [item["next"] for item in listing["crons"] if item["next"]]
@@ -38,13 +38,13 @@ def schedule(containers: Containers) -> Schedule:
     return Schedule(tuple(listing.get("due", ())), min(next_times, default=0))
 
 
-def paused(containers: Containers) -> Schedule | None:
+def pause_if_idle(containers: Containers) -> Schedule | None:
     """Pause cron briefly so that the environment can be stopped. Return None if a job is running or due."""
-    if schedule(containers).due:
+    if read_schedule(containers).due:
         return None
-    containers.ask(APPLICATION, [*CRON, "pause", "--owner", "sleep", "--expires", str(PAUSE_SECONDS)])
-    current = schedule(containers)
+    containers.run_command(APPLICATION, [*CRON, "pause", "--owner", "sleep", "--expires", str(PAUSE_SECONDS)])
+    current = read_schedule(containers)
     if current.due:
-        containers.ask(APPLICATION, [*CRON, "resume"])
+        containers.run_command(APPLICATION, [*CRON, "resume"])
         return None
     return current

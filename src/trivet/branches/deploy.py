@@ -14,15 +14,15 @@ from typing import Any
 from trivet.branches import packages, solr
 from trivet.branches.agent import update_agent
 from trivet.branches.containers import APPLICATION, Containers
-from trivet.branches.images import DATABASE, KINDS, REDIS, SOLR, USER, image_of
-from trivet.branches.release_cache import Code
-from trivet.branches.state import ACTIVE, APPLICATION_NUMBER, MAKING, BranchEnvironment
+from trivet.branches.images import DATABASE, IMAGES_BY_TYPE, REDIS, SOLR, USER, image_of
+from trivet.branches.release_cache import ReleaseCache
+from trivet.branches.state import ACTIVE, APPLICATION_NUMBER, CREATING, BranchEnvironment
 from trivet.branches.versions import installable_php, inventory_variables, php_source_of, versions_for_new
-from trivet.changes.deploy.compose import Composed, compose
+from trivet.changes.deploy.compose import DeployConfiguration, compose
 from trivet.changes.deploy.database import accounts_script
 from trivet.changes.deploy.preflight import require
 from trivet.changes.deploy.source import CheckedProject, Source, release_store
-from trivet.changes.deploy.steps import complaint
+from trivet.changes.deploy.steps import page_problem
 from trivet.errors import ChangeHalted, GridError, InputError
 from trivet.model import Environment, Node
 from trivet.node.services.application.instance import Instance
@@ -35,7 +35,7 @@ from trivet.release.project.application import Relationship
 from trivet.release.project.services import CONTAINER_ID, Service
 from trivet.release.runtime.versions import check_versions
 
-Say = Callable[[str], None]
+Log = Callable[[str], None]
 """Receives one log line."""
 HOOK_SECONDS = 3600.0
 READY_SECONDS = 120.0
@@ -64,15 +64,15 @@ def as_environment(branch: BranchEnvironment) -> Environment:
     )
 
 
-def opened_project(source: Source, branch: BranchEnvironment, say: Say) -> AbstractContextManager[CheckedProject]:
+def open_project(source: Source, branch: BranchEnvironment, log: Log) -> AbstractContextManager[CheckedProject]:
     """Open a project for a branch environment.
 
     A branch never counts as production, whatever its name, so route domains become subdomains of its host name.
     """
-    keeps_containers = branch.state == ACTIVE or bool(source.releases and branch.state == MAKING)
+    keeps_containers = branch.state == ACTIVE or bool(source.releases and branch.state == CREATING)
     return source.opened(
         replace(as_environment(branch), name=branch.id),
-        say,
+        log,
         active_php=partial(_active_php, branch),
         php_versions=installable_php(branch) if keeps_containers else versions_for_new(branch.inherited),
     )
@@ -82,7 +82,7 @@ def _active_php(branch: BranchEnvironment) -> str | None:
     return release_store().php_of(branch.release) if branch.release else None
 
 
-def check_before_build(opened: CheckedProject, branch: BranchEnvironment, settings: BuildSettings, say: Say) -> None:
+def check_before_build(opened: CheckedProject, branch: BranchEnvironment, settings: BuildSettings, log: Log) -> None:
     """Check that a branch can run a project. Call this after selecting the branch's Debian release.
 
     Raises:
@@ -94,7 +94,7 @@ def check_before_build(opened: CheckedProject, branch: BranchEnvironment, settin
         replace(opened.project, applications=(opened.application,)),
         as_environment(branch),
         opened.tree.directory,
-        say,
+        log,
         is_built=bool(opened.built),
         active_php=partial(_active_php, branch),
         build_variables={**settings.variables, **settings.secrets},
@@ -105,10 +105,10 @@ def service_host(service: str) -> str:
     return f"{service}.{INTERNAL}"
 
 
-def reach(item: Relationship, service: Service) -> tuple[str, int]:
+def service_endpoint(item: Relationship, service: Service) -> tuple[str, int]:
     """Return the host and port of a relationship. Read-only relationships use the same container."""
     del item
-    return service_host(service.id), KINDS[service.type].port
+    return service_host(service.id), IMAGES_BY_TYPE[service.type].port
 
 
 def check_services(opened: CheckedProject, branch: BranchEnvironment) -> None:
@@ -123,7 +123,7 @@ def check_services(opened: CheckedProject, branch: BranchEnvironment) -> None:
                 f"services.yaml: {service.id} is not a valid container name: use lower-case letters, digits "
                 f"and dashes, and any name except {APPLICATION}"
             )
-        if service.id in existing and KINDS[existing[service.id]] is not image:
+        if service.id in existing and IMAGES_BY_TYPE[existing[service.id]] is not image:
             previous_type = existing[service.id]
             raise InputError(
                 f"services.yaml: changing {service.id} from {previous_type} to {service.type} would lose its data",
@@ -133,22 +133,24 @@ def check_services(opened: CheckedProject, branch: BranchEnvironment) -> None:
     check_versions(opened.project.services, as_environment(branch).terms, target)
 
 
-def disks_of(opened: CheckedProject) -> dict[str, int]:
+def disk_quotas(opened: CheckedProject) -> dict[str, int]:
     """Return each container's disk quota in MiB, from the ``disk`` settings of the application and its services."""
     services = {service.id: service.disk_mb or DISK_MIB for service in opened.project.services}
     return {APPLICATION: opened.application.disk_mb or DISK_MIB, **services}
 
 
-def composed(
-    branch: BranchEnvironment, opened: CheckedProject, release: Release, custom: Mapping[str, str]
-) -> Composed:
+def compose_for_branch(
+    branch: BranchEnvironment, opened: CheckedProject, release: Release, variables: Mapping[str, str]
+) -> DeployConfiguration:
     """Compose the runtime configuration of a release for a branch environment.
 
     Args:
         variables: The environment's variables, by their prefixed names such as ``env:NAME``.
     """
     environment = as_environment(branch)
-    return compose(environment, opened.project, opened.application, release, opened.tree.directory, custom, reach)
+    return compose(
+        environment, opened.project, opened.application, release, opened.tree.directory, variables, service_endpoint
+    )
 
 
 def hosts_file(branch: BranchEnvironment) -> str:
@@ -163,14 +165,16 @@ def hosts_file(branch: BranchEnvironment) -> str:
 
 def services_file(branch: BranchEnvironment) -> str:
     """Return the host and port of each service, one per line."""
-    return "".join(f"{service_host(name)} {KINDS[kind].port}\n" for name, kind in branch.services.items())
+    return "".join(f"{service_host(name)} {IMAGES_BY_TYPE[kind].port}\n" for name, kind in branch.services.items())
 
 
-def name_names(containers: Containers, branch: BranchEnvironment, *, outbound: bool) -> None:
-    containers.each((APPLICATION, *branch.services), lambda name: write_names(containers, branch, name, outbound))
+def write_all_host_files(containers: Containers, branch: BranchEnvironment, *, outbound: bool) -> None:
+    containers.run_parallel(
+        (APPLICATION, *branch.services), lambda name: write_host_files(containers, branch, name, outbound)
+    )
 
 
-def write_names(containers: Containers, branch: BranchEnvironment, name: str, outbound: bool) -> None:
+def write_host_files(containers: Containers, branch: BranchEnvironment, name: str, outbound: bool) -> None:
     """Write a container's hosts file and resolver settings. It gets a name server only with outbound access."""
     containers.write(name, "/etc/hosts", hosts_file(branch))
     # Without a name server the resolver queries localhost, where nothing listens, so lookups fail immediately.
@@ -179,26 +183,30 @@ def write_names(containers: Containers, branch: BranchEnvironment, name: str, ou
         containers.write(name, SERVICES_FILE, services_file(branch))
 
 
-def redis_settings(branch: BranchEnvironment, *, lasting: bool) -> str:
+def redis_settings(branch: BranchEnvironment, *, persistent: bool) -> str:
     """Return the Redis configuration: persistence for sessions, or LRU eviction for a cache."""
-    storage = "save 300 1\nappendonly yes\n" if lasting else 'save ""\nmaxmemory-policy allkeys-lru\n'
+    storage = "save 300 1\nappendonly yes\n" if persistent else 'save ""\nmaxmemory-policy allkeys-lru\n'
     return (
         f"bind 0.0.0.0\nport {REDIS.port}\ndir {REDIS_DIRECTORY.default}\nmaxmemory 64mb\n{storage}"
         f"requirepass {branch.secrets['redis_password']}\n"
     )
 
 
-CODE = "code-"
+RELEASE_DEVICE_PREFIX = "code-"
 """Name prefix of the Incus device that mounts a release."""
 
 
-def releases_seen(containers: Containers) -> list[str]:
-    return [device.removeprefix(CODE) for device in containers.folders(APPLICATION) if device.startswith(CODE)]
+def mounted_releases(containers: Containers) -> list[str]:
+    return [
+        device.removeprefix(RELEASE_DEVICE_PREFIX)
+        for device in containers.devices(APPLICATION)
+        if device.startswith(RELEASE_DEVICE_PREFIX)
+    ]
 
 
 def wait_for_services(containers: Containers, branch: BranchEnvironment) -> None:
     for name, kind in branch.services.items():
-        if not containers.until(name, KINDS[kind].ready(branch.debian_release), READY_SECONDS):
+        if not containers.wait_until(name, IMAGES_BY_TYPE[kind].ready(branch.debian_release), READY_SECONDS):
             raise ChangeHalted(
                 f"{branch.branch}: service {name} is not responding", f"trivet environment info {branch.branch}"
             )
@@ -207,105 +215,111 @@ def wait_for_services(containers: Containers, branch: BranchEnvironment) -> None
 def wait_for_system(containers: Containers, branch: BranchEnvironment) -> None:
     """Wait until the application container has started its units, including any previously active release."""
     check = "; ".join(f"systemctl is-active --quiet {unit}" for unit in UNITS)
-    if not containers.until(APPLICATION, ["sh", "-ec", check], READY_SECONDS):
+    if not containers.wait_until(APPLICATION, ["sh", "-ec", check], READY_SECONDS):
         raise ChangeHalted(f"{branch.branch}: timed out waiting for the application container to start")
 
 
-def _answer(said: str) -> dict[str, Any]:
+def _parse_response(output: str) -> dict[str, Any]:
     try:
-        response: dict[str, Any] = json.loads(said)
+        response: dict[str, Any] = json.loads(output)
     except ValueError:
-        return {"error": said.strip()}
+        return {"error": output.strip()}
     return response
 
 
 class BranchDeployer:
     """Runs the deploy steps in a branch environment."""
 
-    def __init__(self, branch: BranchEnvironment, containers: Containers, code: Code, say: Say) -> None:
+    def __init__(self, branch: BranchEnvironment, containers: Containers, code: ReleaseCache, log: Log) -> None:
         self._branch = branch
         self._containers = containers
         self._code = code
-        self._say = say
+        self._log = log
 
-    def apply(self, release: Release, made: Composed) -> None:
+    def apply(self, release: Release, config: DeployConfiguration) -> None:
         """Prepare a release alongside the active one, then activate it.
 
         Raises:
             ChangeHalted: A step failed. If that was before activation, the previous release stays active.
         """
-        instance = made.instance
+        instance = config.instance
         name = instance.name
         try:
-            self._prepare(release, made)
-            self._hook(instance, HOOKS[0])
-            self._need_pages(self._asked("warm", name), instance.health_page)
-            self._asked("record", name)
-            self._say(f"Opening application {instance.application} and its relationships")
-            self._asked("serve", name)
+            self._prepare(release, config)
+            self._run_hook(instance, HOOKS[0])
+            self._check_pages(self._call_agent("warm", name), instance.health_page)
+            self._call_agent("record", name)
+            self._log(f"Opening application {instance.application} and its relationships")
+            self._call_agent("serve", name)
         except (GridError, ChangeHalted, InputError) as error:
-            self._containers.tried(APPLICATION, ["trivet-agent", "release", "discard", name], seconds=120)
+            self._containers.try_command(APPLICATION, ["trivet-agent", "release", "discard", name], seconds=120)
             if self._branch.release != release.name:
-                self._containers.hide_folder(APPLICATION, f"{CODE}{release.name}")
+                self._containers.unmount_directory(APPLICATION, f"{RELEASE_DEVICE_PREFIX}{release.name}")
             raise ChangeHalted(error.message, f"trivet environment push DIR {self._branch.branch}") from error
         try:
-            self._hook(instance, HOOKS[1])
+            self._run_hook(instance, HOOKS[1])
         finally:
-            self._asked("work")
-            self._asked("retire", name)
-        self._forget_releases(release)
+            self._call_agent("work")
+            self._call_agent("retire", name)
+        self._unmount_other_releases(release)
 
-    def _prepare(self, release: Release, made: Composed) -> None:
-        containers, description = self._containers, json.dumps(made.instance.to_dict())
-        self._say("Preparing deployment")
-        update_agent(containers, self._say)
+    def _prepare(self, release: Release, config: DeployConfiguration) -> None:
+        containers, description = self._containers, json.dumps(config.instance.to_dict())
+        self._log("Preparing deployment")
+        update_agent(containers, self._log)
         self._install_php(description)
-        code = self._code.unpacked(release, made.instance, self._branch.member)
-        containers.show_folder(APPLICATION, f"{CODE}{release.name}", str(code), str(RELEASES.default / release.name))
-        self._asked("mounts", stdin=description)
+        code = self._code.unpack(release, config.instance, self._branch.member)
+        containers.mount_directory(
+            APPLICATION, f"{RELEASE_DEVICE_PREFIX}{release.name}", str(code), str(RELEASES.default / release.name)
+        )
+        self._call_agent("mounts", stdin=description)
         wait_for_services(containers, self._branch)
-        database = next((name for name, kind in self._branch.services.items() if KINDS[kind] is DATABASE), None)
-        if made.accounts and database is not None:
-            containers.ask(database, ["mariadb", "--batch", "--delimiter=//"], stdin=accounts_script(made.accounts))
-        for name, cores in made.cores.items():
+        database = next(
+            (name for name, kind in self._branch.services.items() if IMAGES_BY_TYPE[kind] is DATABASE), None
+        )
+        if config.accounts and database is not None:
+            containers.run_command(
+                database, ["mariadb", "--batch", "--delimiter=//"], stdin=accounts_script(config.accounts)
+            )
+        for name, cores in config.cores.items():
             solr.configure(containers, name, cores)
-        self._need_pages(self._asked("prepare", stdin=description), health_page=None)
+        self._check_pages(self._call_agent("prepare", stdin=description), health_page=None)
 
     def _install_php(self, description: str) -> None:
         """Install the PHP version and extensions that an instance needs and the container lacks."""
-        missing = self._asked("runtime", "--check", stdin=description)["missing"]
+        missing = self._call_agent("runtime", "--check", stdin=description)["missing"]
         if not missing:
             return
-        self._say(f"  installing {', '.join(missing)}")
+        self._log(f"  installing {', '.join(missing)}")
         release, source = self._branch.debian_release, php_source_of(self._branch)
-        with packages.delivered(self._containers, missing, release, source) as directory:
-            self._asked("runtime", "--packages", directory, stdin=description)
+        with packages.staged_packages(self._containers, missing, release, source) as directory:
+            self._call_agent("runtime", "--packages", directory, stdin=description)
 
-    def _hook(self, instance: Instance, hook: str) -> None:
+    def _run_hook(self, instance: Instance, hook: str) -> None:
         if hook not in instance.hooks:
             return
-        self._say(f"Executing {hook.replace('_', '-')} hook for application {instance.application}")
+        self._log(f"Executing {hook.replace('_', '-')} hook for application {instance.application}")
         arguments = ("hook", instance.name, hook, "--timeout", str(HOOK_SECONDS))
-        self._asked(*arguments, tell=lambda line: self._say(f"  {line}"))
+        self._call_agent(*arguments, on_stderr=lambda line: self._log(f"  {line}"))
 
-    def _need_pages(self, answer: Mapping[str, Any], health_page: str | None) -> None:
-        for page in answer["warmed"]:
-            if (problem := complaint(page, health_page)) is not None:
+    def _check_pages(self, response: Mapping[str, Any], health_page: str | None) -> None:
+        for page in response["warmed"]:
+            if (problem := page_problem(page, health_page)) is not None:
                 raise ChangeHalted(f"{page['path']} of the new release {problem}")
 
-    def _asked(self, *words: str, stdin: str = "", tell: Say = lambda line: None) -> dict[str, Any]:
+    def _call_agent(self, *words: str, stdin: str = "", on_stderr: Log = lambda line: None) -> dict[str, Any]:
         """Run ``trivet-agent release`` in the container, and return its JSON response."""
         command = ["trivet-agent", "release", *words]
-        code, output = self._containers.follow(APPLICATION, command, tell, stdin=stdin)
-        response = _answer(output)
+        code, output = self._containers.stream_command(APPLICATION, command, on_stderr, stdin=stdin)
+        response = _parse_response(output)
         if code != 0:
             raise ChangeHalted(
                 f"{self._branch.branch}: {response.get('error') or f'{words[0]} exited with code {code}'}"
             )
         return response
 
-    def _forget_releases(self, release: Release) -> None:
+    def _unmount_other_releases(self, release: Release) -> None:
         """Unmount all releases except the active one."""
-        for name in releases_seen(self._containers):
+        for name in mounted_releases(self._containers):
             if name != release.name:
-                self._containers.hide_folder(APPLICATION, f"{CODE}{name}")
+                self._containers.unmount_directory(APPLICATION, f"{RELEASE_DEVICE_PREFIX}{name}")

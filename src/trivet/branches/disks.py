@@ -7,30 +7,30 @@ from collections.abc import Callable
 from pathlib import Path
 
 from trivet.containers.machine import POOL
-from trivet.containers.shell import attempt, run
+from trivet.containers.shell import run, run_unchecked
 
-PLACE = f"/var/lib/incus/storage-pools/{POOL}"
+POOL_PATH = f"/var/lib/incus/storage-pools/{POOL}"
 FILE_SYSTEMS = Path("/sys/fs/btrfs")
-WHOLE = "8"
+DROP_SUBTREE_THRESHOLD = "8"
 """Subtrees of this depth or more are dropped without accounting. No Btrfs tree is deeper than 7."""
 
 
-def ensure_counted(say: Callable[[str], None], folder: Path = FILE_SYSTEMS) -> None:
+def ensure_quota_accounting(log: Callable[[str], None], sysfs: Path = FILE_SYSTEMS) -> None:
     """Prevent Linux from suspending quota accounting when a large container is deleted, and rescan if it has.
 
     Incus enables quotas when the first disk limit is set. A warning is logged if the kernel setting cannot be changed,
     as in a container that shares its host's file system.
     """
-    uuid = attempt(["findmnt", "--noheadings", "--output", "UUID", "--target", PLACE]).stdout.strip()
-    groups = folder / uuid / "qgroups"
+    uuid = run_unchecked(["findmnt", "--noheadings", "--output", "UUID", "--target", POOL_PATH]).stdout.strip()
+    groups = sysfs / uuid / "qgroups"
     threshold = groups / "drop_subtree_threshold"
     if not uuid or not threshold.is_file():
         return
     try:
-        if threshold.read_text().strip() != WHOLE:
-            threshold.write_text(WHOLE)
+        if threshold.read_text().strip() != DROP_SUBTREE_THRESHOLD:
+            threshold.write_text(DROP_SUBTREE_THRESHOLD)
     except OSError as error:
-        say(f"W: container disk limits may not be enforced: {error}")
+        log(f"W: container disk limits may not be enforced: {error}")
         return
     if (groups / "inconsistent").read_text().strip() != "0":
-        run(["btrfs", "quota", "rescan", "-w", PLACE], timeout=600)
+        run(["btrfs", "quota", "rescan", "-w", POOL_PATH], timeout=600)

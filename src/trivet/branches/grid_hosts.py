@@ -14,29 +14,29 @@ from pathlib import Path
 from typing import IO
 
 from trivet.branches import host
-from trivet.branches.disks import ensure_counted
+from trivet.branches.disks import ensure_quota_accounting
 from trivet.branches.state import BranchEnvironment
 from trivet.containers import forwarding
-from trivet.containers.shell import attempt, run
+from trivet.containers.shell import run, run_unchecked
 from trivet.errors import ChangeHalted, GridError
 from trivet.machines.remote import node_command
 from trivet.model import Node
-from trivet.model.grid import FIRST, Machines, Seen
+from trivet.model.grid import FIRST, Machines, MachineState
 from trivet.node.common.atomic import replace_file
 from trivet.node.health import formats
 
 INCUS_PORT = 8443
-ANSWER_SECONDS = 2.0
+CONNECT_TIMEOUT_SECONDS = 2.0
 """Connection timeout after which a machine on the same network counts as unreachable."""
 EVACUATED = "evacuated.json"
-KEPT_OPEN = "-o ControlMaster=auto -o ControlPersist=60 -o ControlPath=/run/trivet-member-%C"
+SSH_MULTIPLEXING = "-o ControlMaster=auto -o ControlPersist=60 -o ControlPath=/run/trivet-member-%C"
 """SSH options that reuse one connection for consecutive commands."""
 _MEMORY = re.compile(r"^(\w+): +(\d+) kB$", re.MULTILINE)
 
-Say = Callable[[str], None]
+Log = Callable[[str], None]
 
 
-class Members:
+class GridHosts:
     """The grid machines. The list of evacuated ones is stored under ``directory``."""
 
     def __init__(self, machines: Machines, directory: Path) -> None:
@@ -45,102 +45,104 @@ class Members:
 
     # ---------------------------------------------------------------- one machine
 
-    def answers(self, member: str) -> bool:
+    def is_reachable(self, member: str) -> bool:
         """Return whether a machine accepts Incus connections. The first machine is the local one."""
         if member == FIRST:
             return True
         try:
-            socket.create_connection((self.machines.others[member], INCUS_PORT), timeout=ANSWER_SECONDS).close()
+            socket.create_connection(
+                (self.machines.others[member], INCUS_PORT), timeout=CONNECT_TIMEOUT_SECONDS
+            ).close()
         except (OSError, KeyError):
             return False
         return True
 
-    def lost(self, environments: Iterable[BranchEnvironment]) -> frozenset[str]:
+    def unreachable(self, environments: Iterable[BranchEnvironment]) -> frozenset[str]:
         """Check the environments' machines in parallel, and return those unreachable or no longer in the inventory."""
         members = list({item.member for item in environments} - {FIRST})
         with ThreadPoolExecutor(max_workers=8) as pool:
             return frozenset(
                 name
-                for name, is_reachable in zip(members, pool.map(self.answers, members), strict=True)
+                for name, is_reachable in zip(members, pool.map(self.is_reachable, members), strict=True)
                 if not is_reachable
             )
 
-    def need(self, environment: BranchEnvironment) -> None:
+    def require_reachable(self, environment: BranchEnvironment) -> None:
         """Fail fast with ``ChangeHalted`` if the environment's machine is unreachable."""
-        if not self.answers(environment.member):
+        if not self.is_reachable(environment.member):
             raise ChangeHalted(
                 f"{environment.branch} runs on {environment.member}, which is unreachable",
                 f"trivet grid evacuate {environment.member}",
             )
 
-    def ready(self, environment: BranchEnvironment) -> None:
+    def prepare_network(self, environment: BranchEnvironment) -> None:
         """Isolate an environment's network on its machine, and add a route to it from this machine."""
-        self.need(environment)
+        self.require_reachable(environment)
         member, machines = environment.member, self.machines
         neighbours = [address for name, address in machines.others.items() if name != member]
         if member == FIRST:
-            host.keep_apart(environment.bridge, "", *neighbours)
+            host.isolate_network(environment.bridge, "", *neighbours)
             return
-        self._asked(member, "prepare", environment.bridge, machines.address, *neighbours, machines.address)
+        self._run_action(member, "prepare", environment.bridge, machines.address, *neighbours, machines.address)
         run(["ip", "route", "replace", environment.subnet, "via", machines.others[member]])
 
-    def leave(self, environment: BranchEnvironment) -> None:
+    def remove_network(self, environment: BranchEnvironment) -> None:
         """Undo :meth:`prepare_network` after an environment was removed from its machine."""
         if environment.member == FIRST:
-            forwarding.forget(environment.bridge)
+            forwarding.remove_rules(environment.bridge)
             return
-        attempt(["ip", "route", "delete", environment.subnet, "via", self.machines.others[environment.member]])
+        run_unchecked(["ip", "route", "delete", environment.subnet, "via", self.machines.others[environment.member]])
         with suppress(GridError):
-            self._asked(environment.member, "forget", environment.bridge, self.machines.address)
+            self._run_action(environment.member, "forget", environment.bridge, self.machines.address)
 
-    def count_disks(self, member: str, say: Say) -> None:
+    def ensure_quotas(self, member: str, log: Log) -> None:
         """Ensure quota accounting on a machine, which the containers' disk limits depend on."""
         if member == FIRST:
-            ensure_counted(say)
+            ensure_quota_accounting(log)
         else:
-            for line in self._asked(member, "count").splitlines():
-                say(line)
+            for line in self._run_action(member, "count").splitlines():
+                log(line)
 
-    def unpack(self, member: str, archive: Path, place: Path, folders: Collection[str]) -> None:
+    def unpack(self, member: str, archive: Path, destination: Path, mount_points: Collection[str]) -> None:
         """Unpack a release on a machine: see :func:`trivet.branches.host.unpack`."""
         with archive.open("rb") as stream:
             if member == FIRST:
-                host.unpack(stream, place, folders)
+                host.unpack(stream, destination, mount_points)
             else:
-                self._asked(member, "unpack", str(place), *folders, stdin=stream)
+                self._run_action(member, "unpack", str(destination), *mount_points, stdin=stream)
 
-    def keep_code(self, member: str, folder: Path, used: Collection[str]) -> None:
+    def prune_releases(self, member: str, directory: Path, used: Collection[str]) -> None:
         """Remove all releases except ``used`` from another machine, if it is reachable."""
-        if self.answers(member):
+        if self.is_reachable(member):
             with suppress(GridError):
-                self._asked(member, "keep", str(folder), *used)
+                self._run_action(member, "keep", str(directory), *used)
 
-    def _asked(self, member: str, verb: str, *words: str, stdin: IO[bytes] | None = None) -> str:
+    def _run_action(self, member: str, action: str, *words: str, stdin: IO[bytes] | None = None) -> str:
         """Run one of :data:`trivet.branches.host.ACTIONS` on another machine over SSH, and return its output."""
         # Every grid machine has the same Trivet version at the same path.
-        program = [sys.executable, "-I", "-m", host.__name__, verb, *words]
+        program = [sys.executable, "-I", "-m", host.__name__, action, *words]
         return run(self._command(member, program), stdin=stdin, timeout=900)
 
-    def _command(self, member: str, words: Sequence[str]) -> list[str]:
-        options = {"ansible_ssh_common_args": f"{self.machines.ssh} {KEPT_OPEN}"}
+    def _command(self, member: str, arguments: Sequence[str]) -> list[str]:
+        options = {"ansible_ssh_common_args": f"{self.machines.ssh} {SSH_MULTIPLEXING}"}
         node = Node(member, 0, self.machines.others[member], options)
-        return list(node_command(node, words, terminal=False).words)
+        return list(node_command(node, arguments, terminal=False).words)
 
     # ---------------------------------------------------------------- all machines
 
-    def seen(self) -> list[Seen]:
+    def statuses(self) -> list[MachineState]:
         """Query the memory and evacuation status of all machines in parallel."""
         evacuated = self.evacuated()
         with ThreadPoolExecutor(max_workers=8) as pool:
             memories = list(pool.map(self.memory, self.machines.all))
         return [
-            Seen(member, total, free, member in evacuated)
+            MachineState(member, total, free, member in evacuated)
             for member, (total, free) in zip(self.machines.all, memories, strict=True)
         ]
 
     def memory(self, member: str) -> tuple[int, int]:
         """Return a machine's total and available memory in MiB, or zeros if it is unreachable."""
-        if not self.answers(member):
+        if not self.is_reachable(member):
             return 0, 0
         arguments = ["cat", "/proc/meminfo"]
         with suppress(GridError):
@@ -164,7 +166,7 @@ class Members:
             ) from error
         return names
 
-    def mark(self, member: str, *, evacuated: bool) -> None:
+    def set_evacuated(self, member: str, *, evacuated: bool) -> None:
         names = {name for name in self.evacuated() if name != member} | ({member} if evacuated else set())
         self._file.parent.mkdir(parents=True, exist_ok=True)
         replace_file(self._file, json.dumps(sorted(names)))

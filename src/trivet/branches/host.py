@@ -14,18 +14,18 @@ from pathlib import Path
 from typing import IO
 
 from trivet.branches import isolation
-from trivet.branches.disks import ensure_counted
+from trivet.branches.disks import ensure_quota_accounting
 from trivet.containers import forwarding, machine
-from trivet.containers.locks import in_turn
+from trivet.containers.locks import fifo_lock
 from trivet.containers.shell import run
 from trivet.errors import GridError
 
-GONE = ".gone-"
-READ_BY_ALL = 0o755
+UNUSED_PREFIX = ".gone-"
+DIRECTORY_MODE = 0o755
 """Mode of a release's directories, which the application user in the container does not own."""
 
 
-def keep_apart(bridge: str, router: str, *others: str) -> None:
+def isolate_network(bridge: str, router: str, *others: str) -> None:
     """Apply the isolation rules, and allow an environment's bridge through this machine's firewall.
 
     Args:
@@ -33,89 +33,89 @@ def keep_apart(bridge: str, router: str, *others: str) -> None:
         others: Addresses of the other grid machines.
     """
     isolation.ensure_rules(router, others)
-    forwarding.let_pass(bridge, router)
+    forwarding.allow_bridge(bridge, router)
 
 
 def _prepare(bridge: str, router: str, *others: str) -> None:
     machine.prepare(print, isolation.PACKAGES)
-    keep_apart(bridge, router, *others)
+    isolate_network(bridge, router, *others)
 
 
-def unpack(archive: IO[bytes], place: Path, folders: Collection[str]) -> None:
+def unpack(archive: IO[bytes], destination: Path, mount_points: Collection[str]) -> None:
     """Unpack a release, owned by root and world-readable, unless it is already unpacked.
 
     Args:
         mount_points: Directories to create inside the release.
     """
-    staged = place.with_name(f".{place.name}")
-    with in_turn(staged, lambda: None):
-        if not place.is_dir():
-            _unpacked(archive, staged, place)
-        elif place.stat().st_mode & READ_BY_ALL != READ_BY_ALL:
+    staged = destination.with_name(f".{destination.name}")
+    with fifo_lock(staged, lambda: None):
+        if not destination.is_dir():
+            _extract(archive, staged, destination)
+        elif destination.stat().st_mode & DIRECTORY_MODE != DIRECTORY_MODE:
             # Earlier Trivet versions applied root's umask, which may be restrictive.
-            run(["chmod", "--recursive", "u=rwX,go=rX", str(place / "app")], timeout=900)
-            place.chmod(READ_BY_ALL)
-        for name in folders:
-            _have_folder(place, name)
+            run(["chmod", "--recursive", "u=rwX,go=rX", str(destination / "app")], timeout=900)
+            destination.chmod(DIRECTORY_MODE)
+        for name in mount_points:
+            _ensure_directory(destination, name)
 
 
-def _unpacked(archive: IO[bytes], staged: Path, place: Path) -> None:
+def _extract(archive: IO[bytes], staged: Path, destination: Path) -> None:
     run(["rm", "-rf", str(staged)])
     try:
         staged.mkdir(parents=True)
         command = ["tar", "--extract", "--zstd", "--file", "-", "--directory", str(staged)]
         options = ["--no-same-owner", "--same-permissions"]
         run([*command, *options], stdin=archive, timeout=900)
-        staged.chmod(READ_BY_ALL)
+        staged.chmod(DIRECTORY_MODE)
         # Without a sync, a power failure could leave a directory of empty files that counts as unpacked.
         run(["sync", "--file-system", str(staged)], timeout=900)
-        staged.rename(place)
+        staged.rename(destination)
     finally:
         shutil.rmtree(staged, ignore_errors=True)
 
 
-def _have_folder(place: Path, name: str) -> None:
+def _ensure_directory(root: Path, name: str) -> None:
     """Create a directory and its parents, world-readable regardless of the umask."""
-    path = place
+    path = root
     for part in Path(name).parts:
         path /= part
         if not path.is_dir():
             path.mkdir()
-            path.chmod(READ_BY_ALL)
+            path.chmod(DIRECTORY_MODE)
 
 
-def forget_but(folder: Path, used: Collection[str]) -> None:
+def mark_unused(directory: Path, used: Collection[str]) -> None:
     """Rename every release directory except ``used``, so that :func:`sweep` deletes it."""
-    for path in folder.glob("[!.]*"):
+    for path in directory.glob("[!.]*"):
         if path.name not in used:
-            path.rename(path.with_name(f"{GONE}{path.name}"))
+            path.rename(path.with_name(f"{UNUSED_PREFIX}{path.name}"))
 
 
-def sweep(folder: Path) -> None:
+def sweep(directory: Path) -> None:
     """Delete the releases that :func:`mark_unused` renamed, and partial ones left by killed processes."""
-    for path in folder.glob(f"{GONE}*"):
+    for path in directory.glob(f"{UNUSED_PREFIX}*"):
         shutil.rmtree(path, ignore_errors=True)
-    for path in folder.glob(".*"):
+    for path in directory.glob(".*"):
         if path.is_dir():
-            with suppress(BlockingIOError), in_turn(path, _busy):
+            with suppress(BlockingIOError), fifo_lock(path, _raise_busy):
                 shutil.rmtree(path, ignore_errors=True)
 
 
-def _busy() -> None:
+def _raise_busy() -> None:
     raise BlockingIOError
 
 
-def _keep(folder: str, *used: str) -> None:
-    forget_but(Path(folder), used)
-    sweep(Path(folder))
+def _prune(directory: str, *used: str) -> None:
+    mark_unused(Path(directory), used)
+    sweep(Path(directory))
 
 
-VERBS: Mapping[str, Callable[..., None]] = {
+ACTIONS: Mapping[str, Callable[..., None]] = {
     "prepare": _prepare,
-    "forget": forwarding.forget,
+    "forget": forwarding.remove_rules,
     "unpack": lambda place, *folders: unpack(sys.stdin.buffer, Path(place), folders),
-    "keep": _keep,
-    "count": lambda: ensure_counted(print),
+    "keep": _prune,
+    "count": lambda: ensure_quota_accounting(print),
 }
 """The actions that the first machine runs on the others."""
 
@@ -124,7 +124,7 @@ def main() -> None:
     """Run the action that the first argument names, with the remaining arguments."""
     action, *arguments = sys.argv[1:]
     try:
-        VERBS[action](*arguments)
+        ACTIONS[action](*arguments)
     except GridError as error:
         sys.exit(error.message)
 

@@ -17,10 +17,17 @@ from datetime import date
 from pathlib import Path
 
 from trivet.branches import solr
-from trivet.branches.containers import MADE, TEMPLATES, Limits, client, copy_template_to, make_template
+from trivet.branches.containers import (
+    COMPLETE_KEY,
+    TEMPLATE_PROJECT,
+    Limits,
+    copy_template_to,
+    create_template,
+    incus_command,
+)
 from trivet.containers.image import Recipe, ensure_image, is_old
 from trivet.containers.locks import locked
-from trivet.containers.shell import attempt, run
+from trivet.containers.shell import run, run_unchecked
 from trivet.errors import InputError
 from trivet.machines.ansible import run_in_container
 from trivet.machines.lab.search_packages import SEARCH_DIRECTORY, ensure_search_package
@@ -37,7 +44,7 @@ from trivet.release.project.services import Service
 
 Progress = Callable[[str], None]
 
-SERVE = "/usr/local/sbin/serve"
+SERVICE_SCRIPT = "/usr/local/sbin/serve"
 """The script that a service container runs under its init process."""
 REDIS_SETTINGS = "/etc/redis/environment.conf"
 SEARCH_JAVA = "/usr/local/lib/trivet-search"
@@ -56,7 +63,7 @@ def local_port(backend: str) -> int:
 DATABASE_PORT, REDIS_PORT = local_port("db_writer"), local_port("redis_cache_primary")
 PREFIX = "trivet-template-"
 LOCKS = Path("/run/trivet-templates")
-SOURCES = (".py", ".yml", ".j2")
+SOURCE_SUFFIXES = (".py", ".yml", ".j2")
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,8 +85,8 @@ class ServiceImage:
     package: str = ""
 
     def recipe(self, release: Release) -> Recipe:
-        written = f"printf '%s' {_quoted(self.script(release))} >$1{SERVE}"
-        commands = (written, f"chmod 755 $1{SERVE}", ": > $1/etc/machine-id")
+        written = f"printf '%s' {_shell_quote(self.script(release))} >$1{SERVICE_SCRIPT}"
+        commands = (written, f"chmod 755 $1{SERVICE_SCRIPT}", ": > $1/etc/machine-id")
         packages = tuple(sorted({*TOOLS, *self.packages(release)}))
         return Recipe(self.name, packages, commands, release=release.name)
 
@@ -145,7 +152,7 @@ SOLR = ServiceImage(
     script=lambda release: solr.SCRIPT,
     ready=lambda release: ("curl", "--fail", "--silent", "--noproxy", "*", f"{solr.URL}/solr/admin/cores"),
 )
-KINDS = {
+IMAGES_BY_TYPE = {
     **dict.fromkeys(("mysql", "mariadb"), DATABASE),
     **dict.fromkeys(("redis", "redis-persistent", "valkey", "valkey-persistent"), REDIS),
     **dict.fromkeys(("opensearch", "elasticsearch"), SEARCH),
@@ -155,13 +162,13 @@ KINDS = {
 
 def image_of(service: Service) -> ServiceImage:
     """Return the image for a service, or raise ``InputError`` if its type is not supported."""
-    if service.type not in KINDS:
+    if service.type not in IMAGES_BY_TYPE:
         raise InputError(
             f"services.yaml: {service.id}: branch environments do not support {service.label}; "
-            f"supported types: {', '.join(sorted(KINDS))}",
+            f"supported types: {', '.join(sorted(IMAGES_BY_TYPE))}",
             "remove it from services.yaml in this branch",
         )
-    return KINDS[service.type]
+    return IMAGES_BY_TYPE[service.type]
 
 
 def ensure_service(
@@ -169,19 +176,19 @@ def ensure_service(
 ) -> str:
     """Build or copy a service's template for a grid machine if it is missing, and return its name."""
     recipe = replace(_with_package(image, release, progress), package_sources=sources)
-    name = _template(image.name, recipe.digest)
-    with _alone(image.name, progress):
-        if not _is_there(name):
-            _made(name, recipe, image.limits, progress)
-            _finish(name)
-    return _brought(name, member, progress)
+    name = _template_name(image.name, recipe.digest)
+    with _template_lock(image.name, progress):
+        if not _is_complete(name):
+            _create(name, recipe, image.limits, progress)
+            _mark_complete(name)
+    return _ensure_copied(name, member, progress)
 
 
 def _with_package(image: ServiceImage, release: Release, progress: Progress) -> Recipe:
     """Return the image's recipe, extended to install a search engine or Solr, which Debian does not package."""
     base = image.recipe(release)
     if image is SOLR:
-        return replace(base, commands=(*solr.installation(), *base.commands))
+        return replace(base, commands=(*solr.install_commands(), *base.commands))
     if not image.package:
         return base
     file = _package_file(image.package, release.opensearch, progress)
@@ -205,7 +212,7 @@ def _with_package(image: ServiceImage, release: Release, progress: Progress) -> 
         f"mkdir -p $1{etc}/jvm.options.d",
         f"printf '%b' '{java}' >$1{etc}/jvm.options.d/environment.options",
         f"install -d -m 755 $1{SEARCH_JAVA} $1{SEARCH_JAVA}/bin",
-        f"printf '%s' {_quoted(java_wrapper)} >$1{SEARCH_JAVA}/bin/java",
+        f"printf '%s' {_shell_quote(java_wrapper)} >$1{SEARCH_JAVA}/bin/java",
         f"chmod 755 $1{SEARCH_JAVA}/bin/java",
     )
     return replace(base, commands=(*commands, *base.commands))
@@ -246,36 +253,36 @@ def application_recipe(release: Release) -> Recipe:
 def ensure_application(release: Release, member: str, progress: Progress) -> str:
     """Build or copy the application template for a grid machine if it is missing, and return its name."""
     recipe = application_recipe(release)
-    name = _template(recipe.name, recipe.digest, _configured_by())
-    with _alone(recipe.name, progress):
-        if not _is_there(name):
-            _configured(name, recipe, progress)
-    return _brought(name, member, progress)
+    name = _template_name(recipe.name, recipe.digest, _configuration_checksum())
+    with _template_lock(recipe.name, progress):
+        if not _is_complete(name):
+            _build_application_template(name, recipe, progress)
+    return _ensure_copied(name, member, progress)
 
 
-def _template(kind: str, *made_of: str) -> str:
+def _template_name(kind: str, *made_of: str) -> str:
     """Return a template's name. It changes monthly, so that templates are rebuilt with Debian's updates."""
     parts = " ".join([*made_of, f"{date.today():%Y-%m}"])
     return f"{PREFIX}{kind}-{hashlib.sha256(parts.encode()).hexdigest()[:12]}"
 
 
-def _brought(name: str, member: str, progress: Progress) -> str:
+def _ensure_copied(name: str, member: str, progress: Progress) -> str:
     """Copy a template to another grid machine if it is missing there, and return its name."""
-    if member == FIRST or _is_there(name, member):
+    if member == FIRST or _is_complete(name, member):
         return name
-    with _alone(f"{member}-{name}", progress):
-        if not _is_there(name, member):
+    with _template_lock(f"{member}-{name}", progress):
+        if not _is_complete(name, member):
             progress(f"copying {name} to {member}")
-            attempt([*client(member), "delete", "--force", name, "--project", TEMPLATES])
+            run_unchecked([*incus_command(member), "delete", "--force", name, "--project", TEMPLATE_PROJECT])
             copy_template_to(name, member)
-            _finish(name, member)
+            _mark_complete(name, member)
     return name
 
 
-def _configured(name: str, recipe: Recipe, progress: Progress) -> None:
-    _made(name, recipe, Limits(1024), progress)
+def _build_application_template(name: str, recipe: Recipe, progress: Progress) -> None:
+    _create(name, recipe, Limits(1024), progress)
     progress("configuring the application template")
-    run(["incus", "start", name, "--project", TEMPLATES])
+    run(["incus", "start", name, "--project", TEMPLATE_PROJECT])
     # Listen on all addresses, because each copy of the container gets a different one.
     variables = {
         "trivet_node_id": 1,
@@ -285,16 +292,16 @@ def _configured(name: str, recipe: Recipe, progress: Progress) -> None:
         "application_secret": secrets.token_hex(16),
     }
     run_in_container(name, "integration/application.yml", variables)
-    run(["incus", "stop", name, "--project", TEMPLATES, "--timeout", "60"], timeout=120)
-    _finish(name)
+    run(["incus", "stop", name, "--project", TEMPLATE_PROJECT, "--timeout", "60"], timeout=120)
+    _mark_complete(name)
 
 
-def _alone(kind: str, progress: Progress) -> AbstractContextManager[None]:
+def _template_lock(kind: str, progress: Progress) -> AbstractContextManager[None]:
     """Lock a template against other pushes, which would mistake a build in progress for an abandoned one."""
     return locked(LOCKS / kind, lambda: progress(f"waiting for another push to build the {kind} template"))
 
 
-def _configured_by() -> str:
+def _configuration_checksum() -> str:
     """Return a checksum of the roles, playbooks and agent code that configure the application template."""
     package = Path(__file__).resolve().parents[1]
     directories = [
@@ -303,32 +310,34 @@ def _configured_by() -> str:
         package / "node",
     ]
     checksum = hashlib.sha256()
-    for path in sorted(path for folder in directories for path in folder.rglob("*") if path.suffix in SOURCES):
+    for path in sorted(path for folder in directories for path in folder.rglob("*") if path.suffix in SOURCE_SUFFIXES):
         checksum.update(f"{path.name}\n".encode() + path.read_bytes())
     return checksum.hexdigest()
 
 
-def _made(name: str, recipe: Recipe, limits: Limits, progress: Progress) -> None:
+def _create(name: str, recipe: Recipe, limits: Limits, progress: Progress) -> None:
     """Create a template container from a recipe, replacing any that a killed command left."""
-    attempt(["incus", "delete", "--force", name, "--project", TEMPLATES])
-    make_template(name, ensure_image(progress, recipe), limits)
+    run_unchecked(["incus", "delete", "--force", name, "--project", TEMPLATE_PROJECT])
+    create_template(name, ensure_image(progress, recipe), limits)
 
 
-def _finish(name: str, member: str = FIRST) -> None:
+def _mark_complete(name: str, member: str = FIRST) -> None:
     """Mark a template as complete, and delete old ones."""
-    run([*client(member), "config", "set", name, "--project", TEMPLATES, f"{MADE}=true"])
+    run([*incus_command(member), "config", "set", name, "--project", TEMPLATE_PROJECT, f"{COMPLETE_KEY}=true"])
     # Environments do not depend on the template that they were copied from.
     for template in json.loads(
-        run([*client(member), "list", f"^{PREFIX}", "--project", TEMPLATES, "--format", "json"])
+        run([*incus_command(member), "list", f"^{PREFIX}", "--project", TEMPLATE_PROJECT, "--format", "json"])
     ):
         if is_old(template["created_at"]):
-            attempt([*client(member), "delete", "--force", template["name"], "--project", TEMPLATES])
+            run_unchecked(
+                [*incus_command(member), "delete", "--force", template["name"], "--project", TEMPLATE_PROJECT]
+            )
 
 
-def _is_there(name: str, member: str = FIRST) -> bool:
-    result = attempt([*client(member), "config", "get", name, "--project", TEMPLATES, MADE])
+def _is_complete(name: str, member: str = FIRST) -> bool:
+    result = run_unchecked([*incus_command(member), "config", "get", name, "--project", TEMPLATE_PROJECT, COMPLETE_KEY])
     return result.returncode == 0 and result.stdout.strip() == "true"
 
 
-def _quoted(text: str) -> str:
+def _shell_quote(text: str) -> str:
     return "'" + text.replace("'", "'\\''") + "'"

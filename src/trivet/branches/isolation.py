@@ -5,8 +5,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from trivet.branches.state import MOST, SUBNET_PREFIX, bridge
-from trivet.containers.egress import CLOUD_METADATA, names_only
+from trivet.branches.state import MAX_SUBNETS, SUBNET_PREFIX, bridge
+from trivet.containers.egress import CLOUD_METADATA, dns_only_chain
 from trivet.containers.network import GUARD_METRIC
 from trivet.containers.shell import run
 from trivet.containers.state import SUBNET_PREFIX as GRID_PREFIX
@@ -14,9 +14,9 @@ from trivet.node.specs.web import NGINX_PORT
 
 PACKAGES = ("nftables",)
 TABLE = "trivet_integration"
-WHOLE = f"{SUBNET_PREFIX}.0.0/16"
+ALL_SUBNETS = f"{SUBNET_PREFIX}.0.0/16"
 BRIDGES = "trivet-e*"
-WITHIN = ", ".join(f'"{bridge(number)}" . "{bridge(number)}"' for number in range(1, MOST))
+SAME_BRIDGE_PAIRS = ", ".join(f'"{bridge(number)}" . "{bridge(number)}"' for number in range(1, MAX_SUBNETS))
 """Each bridge paired with itself. With br_netfilter, traffic within a bridge also passes through the firewall."""
 
 
@@ -37,16 +37,16 @@ def rules(router: str = "", others: Sequence[str] = ()) -> str:
     # Build containers are masqueraded behind this machine's address, so other machines would trust them as the router.
     other_machine_rules = f"""\
     iifname "{BRIDGES}" ip daddr {{ {", ".join(others)} }} reject
-    ip daddr {WHOLE} reject
+    ip daddr {ALL_SUBNETS} reject
 """
-    blocked = f"{WHOLE}, {GRID_PREFIX}.0.0/16, {CLOUD_METADATA}"
+    blocked = f"{ALL_SUBNETS}, {GRID_PREFIX}.0.0/16, {CLOUD_METADATA}"
     return f"""\
 table inet {TABLE}
 delete table inet {TABLE}
 table inet {TABLE} {{
-{names_only(BRIDGES)}  chain forward {{
+{dns_only_chain(BRIDGES)}  chain forward {{
     type filter hook forward priority -10;
-    iifname . oifname {{ {WITHIN} }} accept
+    iifname . oifname {{ {SAME_BRIDGE_PAIRS} }} accept
 {router_rules if router else ""}    iifname "{BRIDGES}" ip daddr {{ {blocked} }} reject
     oifname "{BRIDGES}" ct state established,related accept
     oifname "{BRIDGES}" reject
@@ -58,4 +58,4 @@ table inet {TABLE} {{
 def ensure_rules(router: str = "", others: Sequence[str] = ()) -> None:
     """Load :func:`rules`, and add a route that keeps traffic for deleted environments from leaving this machine."""
     run(["nft", "-f", "-"], stdin=rules(router, others))
-    run(["ip", "route", "replace", "unreachable", WHOLE, "metric", GUARD_METRIC])
+    run(["ip", "route", "replace", "unreachable", ALL_SUBNETS, "metric", GUARD_METRIC])

@@ -11,54 +11,58 @@ from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 
 from trivet.branches import router
-from trivet.branches.grid_hosts import Members
+from trivet.branches.grid_hosts import GridHosts
 from trivet.branches.state import INACTIVE, BranchEnvironment, Registry
 from trivet.errors import InputError, TrivetError
 
-SHARE = 0.4
+USAGE_RATIO = 0.4
 """Share of its containers' memory limits that an environment uses (``benchmarks/branch.py``, eight with search)."""
 RESERVED_MIB = 512
 """Memory reserved for the host: Incus, the router and Git."""
-QUIET_SECONDS = 120.0
+IN_USE_SECONDS = 120.0
 """An environment counts as in use for this long after a request, login or push."""
 
-Needs = Callable[[BranchEnvironment], int]
+MemoryEstimator = Callable[[BranchEnvironment], int]
 """Returns the MiB of memory that an environment needs."""
 
 
 def needed_mib(limits_mib: int) -> int:
     """Estimate an environment's memory use from the sum of its containers' limits."""
-    return int(limits_mib * SHARE)
+    return int(limits_mib * USAGE_RATIO)
 
 
-def awake_on(environments: Iterable[BranchEnvironment], member: str) -> list[BranchEnvironment]:
+def running_on(environments: Iterable[BranchEnvironment], member: str) -> list[BranchEnvironment]:
     """Return the environments that are running or being created on a machine."""
     return [item for item in environments if item.member == member and item.state != INACTIVE and not item.asleep]
 
 
-def free_mib(total: int, available: int, awake: Iterable[BranchEnvironment], needs: Needs) -> int:
+def free_mib(total: int, available: int, running: Iterable[BranchEnvironment], needs: MemoryEstimator) -> int:
     """Return the MiB of memory left for another environment.
 
     ``available`` alone would be too optimistic, because an environment that has just started will still grow.
     """
-    return min(available, total - RESERVED_MIB - sum(map(needs, awake)))
+    return min(available, total - RESERVED_MIB - sum(map(needs, running)))
 
 
-def idle_first(awake: Iterable[BranchEnvironment], asked: Mapping[str, float], now: float) -> list[BranchEnvironment]:
+def idle_first(
+    running: Iterable[BranchEnvironment], request_ages: Mapping[str, float], now: float
+) -> list[BranchEnvironment]:
     """Return the environments that may be paused, longest idle first.
 
     Args:
         request_ages: Seconds since each host's last request. A missing host has had no recent request.
     """
-    idle_seconds = {item.id: min(now - item.used, asked.get(item.host, float("inf"))) for item in awake}
+    idle_seconds = {item.id: min(now - item.used, request_ages.get(item.host, float("inf"))) for item in running}
     return sorted(
-        (item for item in awake if idle_seconds[item.id] >= QUIET_SECONDS),
+        (item for item in running if idle_seconds[item.id] >= IN_USE_SECONDS),
         key=lambda item: idle_seconds[item.id],
         reverse=True,
     )
 
 
-def fitting(environments: Iterable[BranchEnvironment], total: int, needs: Needs) -> list[BranchEnvironment]:
+def fitting_in_memory(
+    environments: Iterable[BranchEnvironment], total: int, needs: MemoryEstimator
+) -> list[BranchEnvironment]:
     """Return the most recently used environments that fit in memory at boot, and always at least one.
 
     Args:
@@ -71,7 +75,7 @@ def fitting(environments: Iterable[BranchEnvironment], total: int, needs: Needs)
     return chosen
 
 
-class Memory:
+class MemoryManager:
     """Frees memory on grid machines by pausing idle environments.
 
     Args:
@@ -79,14 +83,14 @@ class Memory:
     """
 
     def __init__(
-        self, registry: Registry, members: Members, rest: Callable[[BranchEnvironment], bool], needs: Needs
+        self, registry: Registry, members: GridHosts, pause: Callable[[BranchEnvironment], bool], needs: MemoryEstimator
     ) -> None:
         self._registry = registry
         self._members = members
-        self._rest = rest
+        self._pause = pause
         self._needs = needs
 
-    def free(self, member: str, needed: int, say: Callable[[str], None], own: str) -> None:
+    def free(self, member: str, needed: int, log: Callable[[str], None], own_id: str) -> None:
         """Pause idle environments until ``needed`` MiB are free on a machine.
 
         The check is skipped if no other environment runs there, or if the machine's memory is unknown.
@@ -98,7 +102,7 @@ class Memory:
             InputError: Memory is still short, and all running environments are in use.
         """
         tried: set[str] = set()
-        while running := [item for item in awake_on(self._registry.list(), member) if item.id != own]:
+        while running := [item for item in running_on(self._registry.list(), member) if item.id != own_id]:
             total, available = self._members.memory(member)
             left = free_mib(total, available, running, self._needs)
             if left >= needed or not total:
@@ -108,11 +112,12 @@ class Memory:
             if item is None:
                 names = ", ".join(f"{item.project}:{item.branch}" for item in running)
                 raise InputError(
-                    f"{self._members.machines.called(member)} has {max(0, left)} MiB of memory left for environments, "
+                    f"{self._members.machines.display_name(member)} has {max(0, left)} MiB of memory left "
+                    "for environments, "
                     f"but this one needs {needed} MiB; running and in use: {names}",
                     f"trivet environment pause {running[0].project}:{running[0].branch}",
                 )
             tried.add(item.id)
             with suppress(TrivetError):
-                if self._rest(item):
-                    say(f"paused {item.branch} to free memory")
+                if self._pause(item):
+                    log(f"paused {item.branch} to free memory")

@@ -9,19 +9,19 @@ import unicodedata
 
 from trivet.errors import InputError
 
-LONGEST_BRANCH = 200
-SLUG, DIGITS = 20, 7
+MAX_BRANCH_LENGTH = 200
+SLUG_LENGTH, DIGEST_LENGTH = 20, 7
 """How many characters of the branch name and of its checksum go into an environment ID."""
 _PROJECT = re.compile(r"[a-z][a-z0-9-]{0,38}")
 # git-check-ref-format(1).
-_REFUSED = re.compile(r"[\x00-\x20\x7f~^:?*\[\\]|\.\.|//|@\{|/\.|\.lock(?:/|$)|^[./-]|[./]$|^@$")
+_INVALID_BRANCH = re.compile(r"[\x00-\x20\x7f~^:?*\[\\]|\.\.|//|@\{|/\.|\.lock(?:/|$)|^[./-]|[./]$|^@$")
 
 
 def check_branch(branch: str) -> str:
     """Return the branch name, or raise ``InputError`` if Git would reject it or it is too long."""
-    if not branch or len(branch) > LONGEST_BRANCH or _REFUSED.search(branch):
+    if not branch or len(branch) > MAX_BRANCH_LENGTH or _INVALID_BRANCH.search(branch):
         raise InputError(
-            f"{branch!r} is not a valid branch name: use up to {LONGEST_BRANCH} characters, "
+            f"{branch!r} is not a valid branch name: use up to {MAX_BRANCH_LENGTH} characters, "
             "without spaces, control characters or any of ~^:?*[\\"
         )
     return branch
@@ -43,9 +43,9 @@ def environment_id(project: str, branch: str) -> str:
     The ID is a valid DNS label (RFC 1035), like ``BRANCH-HASH`` on Adobe Commerce Cloud.
     """
     ascii_name = unicodedata.normalize("NFKD", check_branch(branch)).encode("ascii", "ignore").decode().lower()
-    slug = re.sub(r"[^a-z0-9]+", "-", ascii_name).strip("-")[:SLUG].strip("-") or "branch"
+    slug = re.sub(r"[^a-z0-9]+", "-", ascii_name).strip("-")[:SLUG_LENGTH].strip("-") or "branch"
     digest = hashlib.sha256(f"{check_project(project)}\n{branch}".encode()).hexdigest()
-    return f"{slug}-{digest[:DIGITS]}"
+    return f"{slug}-{digest[:DIGEST_LENGTH]}"
 
 
 def host_name(environment: str, domain: str) -> str:

@@ -13,8 +13,8 @@ from pathlib import Path
 
 from trivet.branches.containers import APPLICATION, Containers
 from trivet.containers.locks import locked
-from trivet.containers.machine import CACHE_DIRECTORY, debian_mirror, proxy_of_packages
-from trivet.containers.shell import attempt
+from trivet.containers.machine import CACHE_DIRECTORY, apt_proxy_environment, debian_mirror
+from trivet.containers.shell import run_unchecked
 from trivet.errors import GridError
 from trivet.model.package_sources import PackageSource
 from trivet.node.specs.debian import Release
@@ -22,13 +22,13 @@ from trivet.node.specs.debian import Release
 APT_ROOTS = CACHE_DIRECTORY / "branch-apt"
 """Caches apt's state per Debian release, so that package lists are downloaded only when they change."""
 DEBIAN_KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
-FOLDER = "/var/tmp/trivet-packages"
+PACKAGE_DIRECTORY = "/var/tmp/trivet-packages"
 """The path in the container that receives the packages."""
-SECONDS = 900.0
+TIMEOUT_SECONDS = 900.0
 
 
 @contextmanager
-def delivered(
+def staged_packages(
     containers: Containers, packages: Sequence[str], release: Release, source: PackageSource | None
 ) -> Iterator[str]:
     """Copy packages and their missing dependencies into the application container, and yield their directory.
@@ -37,18 +37,18 @@ def delivered(
         GridError: The download or the copy failed.
         InputError: The source's signing key cannot be verified.
     """
-    status = containers.ask(APPLICATION, ["cat", "/var/lib/dpkg/status"])
-    extract = ["sh", "-ec", 'rm -rf "$1"; mkdir "$1"; tar --extract --directory "$1"', "sh", FOLDER]
+    status = containers.run_command(APPLICATION, ["cat", "/var/lib/dpkg/status"])
+    extract = ["sh", "-ec", 'rm -rf "$1"; mkdir "$1"; tar --extract --directory "$1"', "sh", PACKAGE_DIRECTORY]
     try:
         with tempfile.TemporaryFile() as stream:
             with _downloaded(packages, status, release, source) as files, tarfile.open(fileobj=stream, mode="w") as tar:
                 for file in files:
                     tar.add(file, file.name)
             stream.seek(0)
-            containers.ask(APPLICATION, extract, stdin=stream, seconds=SECONDS)
-        yield FOLDER
+            containers.run_command(APPLICATION, extract, stdin=stream, seconds=TIMEOUT_SECONDS)
+        yield PACKAGE_DIRECTORY
     finally:
-        containers.tried(APPLICATION, ["rm", "-rf", FOLDER])
+        containers.try_command(APPLICATION, ["rm", "-rf", PACKAGE_DIRECTORY])
 
 
 @contextmanager
@@ -60,13 +60,15 @@ def _downloaded(
     with locked(APT_ROOTS / f"{release.name}.lock"):
         environment = {
             **os.environ,
-            **proxy_of_packages(),
+            **apt_proxy_environment(),
             "APT_CONFIG": str(_configure(root, status, release, source)),
         }
         # Continue if the update fails: the unreachable repository may not be needed for these packages.
-        update = attempt(["apt-get", "--error-on=any", "update"], environment=environment, timeout=SECONDS)
+        update = run_unchecked(
+            ["apt-get", "--error-on=any", "update"], environment=environment, timeout=TIMEOUT_SECONDS
+        )
         download = ["apt-get", "--yes", "--download-only", "--no-install-recommends", "--no-remove", "install", "--"]
-        result = attempt([*download, *packages], environment=environment, timeout=SECONDS)
+        result = run_unchecked([*download, *packages], environment=environment, timeout=TIMEOUT_SECONDS)
         if result.returncode != 0:
             lines = (line for line in (result.stderr + update.stderr).splitlines() if line.startswith("E: "))
             raise GridError(

@@ -9,107 +9,109 @@ from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 
 from trivet.branches import host
-from trivet.branches.grid_hosts import Members
+from trivet.branches.grid_hosts import GridHosts
 from trivet.branches.state import INACTIVE, BranchEnvironment, Registry
 from trivet.changes.deploy.source import release_store
-from trivet.containers.locks import in_turn
+from trivet.containers.locks import fifo_lock
 from trivet.model.grid import FIRST
 from trivet.node.common.atomic import replace_file
 from trivet.node.services.application.instance import Instance
 from trivet.node.specs.application import HOME
 from trivet.release.build import Release
 
-ALL = ".all"
+GLOBAL_LOCK = ".all"
 """Name of the lock that covers all releases."""
-FOLDERS = "folders.json"
+MOUNT_POINTS_FILE = "folders.json"
 """The file in a release's directory that lists its mount points."""
 KEPT_ARCHIVES = 10
 """Archives retained per application, so that an unused release can be deployed again without a build."""
-BUSY_SECONDS = 3600.0
+RECENT_USE_SECONDS = 3600.0
 """Archives used this recently are retained, because a cluster deploy may still be uploading them."""
 
 
-class Code:
+class ReleaseCache:
     """A directory of unpacked releases, at the same path on each grid machine."""
 
-    def __init__(self, folder: Path, registry: Registry, members: Members) -> None:
+    def __init__(self, folder: Path, registry: Registry, members: GridHosts) -> None:
         self.folder = folder
         self._registry = registry
         self._members = members
 
-    def _alone(self, name: str) -> AbstractContextManager[None]:
-        return in_turn(self.folder / name, lambda: None)
+    def _lock(self, name: str) -> AbstractContextManager[None]:
+        return fifo_lock(self.folder / name, lambda: None)
 
     @contextmanager
-    def needed(self, environment: BranchEnvironment, names: Collection[str]) -> Iterator[None]:
+    def pinned(self, environment: BranchEnvironment, names: Collection[str]) -> Iterator[None]:
         """Protect releases from pruning while an environment deploys them, then prune the unused ones.
 
         On failure they stay protected until the next deploy, because the new release may already be active.
         """
-        with self._alone(ALL):
+        with self._lock(GLOBAL_LOCK):
             environment.needed += names
             self._registry.save(environment)
         yield
         environment.needed = []
         self._registry.save(environment)
-        self.forget()
-        self.forget_on(environment.member)
+        self.prune()
+        self.prune_on(environment.member)
 
-    def forget(self) -> None:
+    def prune(self) -> None:
         """Remove unused releases. Do nothing while a state file is unreadable, since it could refer to any of them."""
         if self._registry.damaged():
             return
-        with self._alone(ALL):
+        with self._lock(GLOBAL_LOCK):
             environments = self._registry.list()
-            host.forget_but(self.folder, _used(environments, FIRST))
+            host.mark_unused(self.folder, _releases_in_use(environments, FIRST))
             # Retain the archives of inactive environments, which are unpacked again on activation.
-            archives = {name for member in self._members.machines.all for name in _used(environments, member)}
-            release_store().keep(KEPT_ARCHIVES, archives | {item.release for item in environments}, BUSY_SECONDS)
+            archives = {
+                name for member in self._members.machines.all for name in _releases_in_use(environments, member)
+            }
+            release_store().keep(KEPT_ARCHIVES, archives | {item.release for item in environments}, RECENT_USE_SECONDS)
         host.sweep(self.folder)
 
-    def forget_on(self, member: str) -> None:
+    def prune_on(self, member: str) -> None:
         """Remove unused releases from another machine."""
         if member != FIRST and not self._registry.damaged():
-            with self._alone(ALL):
-                self._members.keep_code(member, self.folder, _used(self._registry.list(), member))
+            with self._lock(GLOBAL_LOCK):
+                self._members.prune_releases(member, self.folder, _releases_in_use(self._registry.list(), member))
 
-    def forget_everywhere(self) -> None:
-        self.forget()
+    def prune_everywhere(self) -> None:
+        self.prune()
         for member in self._members.machines.others:
-            self.forget_on(member)
+            self.prune_on(member)
 
-    def unpacked(self, release: Release, instance: Instance, member: str) -> Path:
+    def unpack(self, release: Release, instance: Instance, member: str) -> Path:
         """Unpack a release on a machine, with a directory for each mount point, and return its path."""
         mount_points = [f"app/{Path(mount.target).relative_to(HOME)}" for mount in instance.mounts]
-        if _folders_of(release) != mount_points:
-            replace_file(release.directory / FOLDERS, json.dumps(mount_points))
+        if _mount_points_of(release) != mount_points:
+            replace_file(release.directory / MOUNT_POINTS_FILE, json.dumps(mount_points))
         self._members.unpack(member, release.archive, destination := self.folder / release.name, mount_points)
         return destination
 
-    def bring_for_replica(self, environment: BranchEnvironment, names: Collection[str]) -> None:
+    def unpack_for_replica(self, environment: BranchEnvironment, names: Collection[str]) -> None:
         """Unpack releases on the replica machine, because Incus rejects a container with a missing mount source."""
-        with self._alone(ALL):
+        with self._lock(GLOBAL_LOCK):
             environment.replicated_releases = sorted({*environment.replicated_releases, *names})
             self._registry.save(environment)
-        self.bring(names, str(environment.replica))
+        self.ensure_unpacked(names, str(environment.replica))
 
-    def bring(self, names: Collection[str], member: str) -> None:
+    def ensure_unpacked(self, names: Collection[str], member: str) -> None:
         """Unpack previously deployed releases on a machine."""
         for name in names:
             if member == FIRST and (self.folder / name).is_dir():
                 continue
             release = release_store().get(name)
-            self._members.unpack(member, release.archive, self.folder / name, _folders_of(release))
+            self._members.unpack(member, release.archive, self.folder / name, _mount_points_of(release))
 
 
-def _folders_of(release: Release) -> list[str]:
+def _mount_points_of(release: Release) -> list[str]:
     """Return a release's mount points, which are unknown until its first deploy."""
-    path = release.directory / FOLDERS
+    path = release.directory / MOUNT_POINTS_FILE
     mount_points: list[str] = json.loads(path.read_text(encoding="utf-8")) if path.is_file() else []
     return mount_points
 
 
-def _used(environments: Iterable[BranchEnvironment], member: str) -> set[str]:
+def _releases_in_use(environments: Iterable[BranchEnvironment], member: str) -> set[str]:
     """Return the releases that a machine must retain."""
     releases: set[str] = set()
     for item in environments:

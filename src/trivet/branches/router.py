@@ -15,14 +15,14 @@ from trivet.node.common.atomic import replace_file
 from trivet.node.specs.gateway import HAPROXY_FILE, HAPROXY_SOCKET
 
 FOLDER = Path("/etc/trivet/router")
-AWAKE, ASLEEP = "hosts.map", "asleep.map"
+RUNNING_MAP, PAUSED_MAP = "hosts.map", "asleep.map"
 SOCKET = HAPROXY_SOCKET.default
 TABLE = "environments"
 """The HAProxy stick table, with an entry for each recently requested host."""
-SECONDS = 10.0
+TIMEOUT_SECONDS = 10.0
 _VERSION = re.compile(r"New version created: (\d+)")
 _KEY = re.compile(r"\bkey=(\S+)")
-_LEFT = re.compile(r"\bkey=(\S+)(?:.*?\bexp=(\d+))?")
+_KEY_AND_EXPIRY = re.compile(r"\bkey=(\S+)(?:.*?\bexp=(\d+))?")
 _EXPIRE = re.compile(r"^\s*stick-table type string .*\bexpire (\d+)m\b", re.MULTILINE)
 
 
@@ -34,18 +34,18 @@ def login(folder: Path = FOLDER) -> str | None:
 
 def maps_of(environments: Iterable[BranchEnvironment]) -> dict[str, dict[str, str]]:
     """Return the entries of each map by host: the container's address, or a marker for a paused environment."""
-    maps: dict[str, dict[str, str]] = {AWAKE: {}, ASLEEP: {}}
+    maps: dict[str, dict[str, str]] = {RUNNING_MAP: {}, PAUSED_MAP: {}}
     for item in environments:
         if item.state == INACTIVE:
             continue
         if item.asleep:
-            maps[ASLEEP][item.host] = "asleep"
+            maps[PAUSED_MAP][item.host] = "asleep"
         else:
-            maps[AWAKE][item.host] = item.address(APPLICATION_NUMBER)
+            maps[RUNNING_MAP][item.host] = item.address(APPLICATION_NUMBER)
     return maps
 
 
-def lead(environments: Iterable[BranchEnvironment], folder: Path = FOLDER, control: Path = SOCKET) -> bool:
+def update_maps(environments: Iterable[BranchEnvironment], folder: Path = FOLDER, control: Path = SOCKET) -> bool:
     """Update the router's maps, and return whether they changed. Do nothing on a machine without a router.
 
     The files are read at the next start. A running router is updated through its socket, without dropping connections.
@@ -59,7 +59,7 @@ def lead(environments: Iterable[BranchEnvironment], folder: Path = FOLDER, contr
         if path.exists() and path.read_text(encoding="utf-8") == text:
             continue
         replace_file(path, text)
-        _tell(path, text, control)
+        _replace_map(path, text, control)
         changed = True
     return changed
 
@@ -67,7 +67,7 @@ def lead(environments: Iterable[BranchEnvironment], folder: Path = FOLDER, contr
 def asked_lately(control: Path = SOCKET) -> frozenset[str] | None:
     """Return the recently requested hosts, or None if the router does not respond."""
     try:
-        return frozenset(_KEY.findall(_said(control, [f"show table {TABLE}"])))
+        return frozenset(_KEY.findall(_send(control, [f"show table {TABLE}"])))
     except OSError:
         return None
 
@@ -76,27 +76,27 @@ def asked_ago(control: Path = SOCKET, configuration: Path = HAPROXY_FILE.default
     """Return the seconds since each host's last request, or an empty dict if the router does not respond."""
     try:
         expiry = _EXPIRE.search(configuration.read_text(encoding="utf-8"))
-        table = _said(control, [f"show table {TABLE}"])
+        table = _send(control, [f"show table {TABLE}"])
     except OSError:
         return {}
     expiry_seconds = int(expiry[1]) * 60.0 if expiry else 0.0
     # The table reports the milliseconds until each entry expires.
     return {
         host: max(0.0, expiry_seconds - int(left or expiry_seconds * 1000) / 1000)
-        for host, left in _LEFT.findall(table)
+        for host, left in _KEY_AND_EXPIRY.findall(table)
     }
 
 
 def forget(host: str, control: Path = SOCKET) -> None:
     """Remove a host from the table of recent requests."""
     with suppress(OSError):
-        _said(control, [f"clear table {TABLE} key {host}"])
+        _send(control, [f"clear table {TABLE} key {host}"])
 
 
-def _tell(path: Path, text: str, control: Path) -> None:
+def _replace_map(path: Path, text: str, control: Path) -> None:
     """Replace a map atomically in the running router (see *prepare map* in HAProxy's management guide)."""
     try:
-        response = _said(control, [f"prepare map {path}"])
+        response = _send(control, [f"prepare map {path}"])
     except OSError:
         # The router is not running, and will read the file when it starts.
         return
@@ -106,13 +106,13 @@ def _tell(path: Path, text: str, control: Path) -> None:
     version = match[1]
     added = [f"add map @{version} {path} <<\n{text}"] if text else []
     for command in (*added, f"commit map @{version} {path}"):
-        if problem := _said(control, [command]).strip():
+        if problem := _send(control, [command]).strip():
             raise GridError(f"the router rejected {path}: {problem}", "systemctl restart haproxy")
 
 
-def _said(control: Path, lines: Sequence[str]) -> str:
+def _send(control: Path, lines: Sequence[str]) -> str:
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
-        connection.settimeout(SECONDS)
+        connection.settimeout(TIMEOUT_SECONDS)
         connection.connect(str(control))
         connection.sendall(("\n".join(lines) + "\n").encode())
         connection.shutdown(socket.SHUT_WR)

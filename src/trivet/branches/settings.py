@@ -5,9 +5,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from trivet.model.grid import ALONE, Machines
+from trivet.model.grid import SINGLE_MACHINE, Machines
 
-MOST_ACTIVE = 8
+MAX_ACTIVE = 8
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,6 +21,6 @@ class Settings:
     """
 
     domain: str = "integration.internal"
-    most_active: int = MOST_ACTIVE
+    most_active: int = MAX_ACTIVE
     outbound: bool = True
-    machines: Machines = ALONE
+    machines: Machines = SINGLE_MACHINE

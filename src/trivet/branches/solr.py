@@ -17,7 +17,7 @@ from trivet.node.specs import solr
 PROGRAM, HOME, CONFIGURE = "/opt/solr", "/var/lib/solr", "/opt/cores.py"
 AS_SOLR = ("setpriv", "--reuid", str(solr.UID), "--regid", str(solr.UID), "--clear-groups")
 URL = f"http://127.0.0.1:{solr.PORT.default}"
-_OWN = {
+_OVERRIDES = {
     "SOLR_HOME": HOME,
     "SOLR_LOGS_DIR": "/var/log/solr",
     "SOLR_JETTY_HOST": "0.0.0.0",
@@ -25,10 +25,10 @@ _OWN = {
     "SOLR_HEAP": "256m",
     "GC_TUNE": "-XX:+UseSerialGC -XX:TieredStopAtLevel=1",
 }
-_SET = [f"{name}={value}" for name, value in (solr.ENVIRONMENT | _OWN).items()]
+_ASSIGNMENTS = [f"{name}={value}" for name, value in (solr.ENVIRONMENT | _OVERRIDES).items()]
 SCRIPT = f"""#!/bin/sh
-install -d -o {solr.UID} -g {solr.UID} {HOME} {_OWN["SOLR_LOGS_DIR"]}
-exec {shlex.join([*AS_SOLR, "env", *_SET, f"{PROGRAM}/bin/solr", "start", "-f"])}
+install -d -o {solr.UID} -g {solr.UID} {HOME} {_OVERRIDES["SOLR_LOGS_DIR"]}
+exec {shlex.join([*AS_SOLR, "env", *_ASSIGNMENTS, f"{PROGRAM}/bin/solr", "start", "-f"])}
 """
 
 
@@ -43,7 +43,7 @@ def archive() -> Path:
     return archives[-1]
 
 
-def installation() -> tuple[str, ...]:
+def install_commands() -> tuple[str, ...]:
     """Return the recipe commands that install Solr in an image."""
     file = archive()
     return (
@@ -60,5 +60,5 @@ def configure(containers: Containers, name: str, wanted: Mapping[str, Any]) -> N
     containers.write(name, CONFIGURE, Path(cores.__file__).read_text(encoding="utf-8"))
     errors: list[str] = []
     command = [*AS_SOLR, "python3", "-I", CONFIGURE, HOME, URL, PROGRAM]
-    if containers.follow(name, command, errors.append, stdin=json.dumps(wanted))[0] != 0:
+    if containers.stream_command(name, command, errors.append, stdin=json.dumps(wanted))[0] != 0:
         raise ChangeHalted("\n".join(errors))

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.branches.names import environment_id, host_name
-from trivet.containers.locks import in_turn
+from trivet.containers.locks import fifo_lock
 from trivet.errors import InputError, LeaseHeld
 from trivet.model.grid import FIRST
 from trivet.node.common.atomic import PRIVATE, replace_file
@@ -24,14 +24,14 @@ from trivet.node.specs.web import NGINX_PORT
 
 SUBNET_PREFIX = "10.87"
 """Each environment gets a /24 under this prefix."""
-MOST = 250
+MAX_SUBNETS = 250
 LINKS = Path("/sys/class/net")
 """Lists this machine's network interfaces, which may include bridges from another registry."""
 APPLICATION_NUMBER = 1
 """The application container's number in its subnet. Services get the following numbers."""
 SECRET_BYTES = 24
-WAIT_SECONDS = 600.0
-ACTIVE, INACTIVE, MAKING = "active", "inactive", "making"
+LOCK_TIMEOUT_SECONDS = 600.0
+ACTIVE, INACTIVE, CREATING = "active", "inactive", "making"
 
 
 @dataclass(slots=True)
@@ -101,7 +101,7 @@ class BranchEnvironment:
     def host(self) -> str:
         return host_name(self.id, self.domain)
 
-    def answers(self, host: str) -> bool:
+    def serves_host(self, host: str) -> bool:
         """Return whether a host name is its own or a subdomain of it. Routes may define several hosts."""
         return f".{host}".endswith(f".{self.host}")
 
@@ -137,9 +137,9 @@ class BranchEnvironment:
         return {**public, "host": self.host}
 
     @classmethod
-    def told(cls, said: Mapping[str, Any]) -> BranchEnvironment:
+    def from_dict(cls, data: Mapping[str, Any]) -> BranchEnvironment:
         """Build an environment from the :meth:`to_dict` output of another machine."""
-        return cls(**formats.known_keys(cls, said), secrets={})
+        return cls(**formats.known_keys(cls, data), secrets={})
 
 
 def bridge(index: object) -> str:
@@ -217,11 +217,13 @@ class Registry:
         Args:
             check: Called under the registry lock. It raises an exception to prevent the creation.
         """
-        with self._turn("registry"):
+        with self._lock("registry"):
             check()
             taken = {item.index for item in self.list()} | set(map(_index_in, self.damaged()))
             free = (
-                number for number in range(1, MOST) if number not in taken and not (LINKS / bridge(number)).exists()
+                number
+                for number in range(1, MAX_SUBNETS)
+                if number not in taken and not (LINKS / bridge(number)).exists()
             )
             index = next(free, None)
             if index is None:
@@ -233,7 +235,7 @@ class Registry:
                 index=index,
                 id=environment_id(project, branch),
                 parent=parent.branch if parent else None,
-                state=MAKING,
+                state=CREATING,
                 secrets=dict(parent.secrets) if parent else new_secrets(),
                 created=time.time(),
                 member=member,
@@ -247,26 +249,26 @@ class Registry:
         path = self._file(environment.id)
         replace_file(path, json.dumps(asdict(environment), indent=2) + "\n", PRIVATE)
 
-    def forget(self, environment: BranchEnvironment) -> None:
+    def remove(self, environment: BranchEnvironment) -> None:
         """Delete an environment's state file."""
         self._file(environment.id).unlink(missing_ok=True)
 
-    def turn(self, project: str, branch: str, seconds: float = WAIT_SECONDS) -> AbstractContextManager[None]:
+    def lock(self, project: str, branch: str, seconds: float = LOCK_TIMEOUT_SECONDS) -> AbstractContextManager[None]:
         """Lock an environment. Waiting callers get the lock in order of arrival.
 
         Raises:
             LeaseHeld: The lock was not acquired within ``seconds``.
         """
-        return self._turn(environment_id(project, branch), seconds)
+        return self._lock(environment_id(project, branch), seconds)
 
-    def _turn(self, name: str, seconds: float = WAIT_SECONDS) -> AbstractContextManager[None]:
+    def _lock(self, name: str, seconds: float = LOCK_TIMEOUT_SECONDS) -> AbstractContextManager[None]:
         deadline = time.monotonic() + seconds
 
         def waiting() -> None:
             if time.monotonic() > deadline:
                 raise LeaseHeld(f"timed out after {seconds:.0f} s waiting for the lock on {name}")
 
-        return in_turn(self.directory / f"{name}.turn", waiting)
+        return fifo_lock(self.directory / f"{name}.turn", waiting)
 
     def _file(self, name: str) -> Path:
         return self.directory / f"{name}.json"

@@ -49,24 +49,24 @@ def with_variables(settings: BuildSettings, lineage: Sequence[BranchEnvironment]
     )
 
 
-def have(environment: BranchEnvironment, name: str, value: str, *, sensitive: bool) -> bool:
+def set_variable(environment: BranchEnvironment, name: str, value: str, *, sensitive: bool) -> bool:
     """Set a variable on an environment, and return whether anything changed."""
     if environment.variables.get(name) == value and (name in environment.sensitive) == sensitive:
         return False
-    drop(environment, name)
+    unset_variable(environment, name)
     environment.variables[name] = value
     environment.sensitive += [name] if sensitive else []
     return True
 
 
-def drop(environment: BranchEnvironment, name: str) -> None:
+def unset_variable(environment: BranchEnvironment, name: str) -> None:
     environment.variables.pop(name, None)
     environment.sensitive = [known for known in environment.sensitive if known != name]
 
 
-def hand_down(parent: BranchEnvironment, child: BranchEnvironment) -> None:
+def reparent(parent: BranchEnvironment, child: BranchEnvironment) -> None:
     """Reparent the child of a deleted environment, and copy the variables that it inherited from it."""
     for name, value in parent.variables.items():
         if name not in child.variables:
-            have(child, name, value, sensitive=name in parent.sensitive)
+            set_variable(child, name, value, sensitive=name in parent.sensitive)
     child.parent = parent.parent

@@ -3,10 +3,10 @@
 
 from __future__ import annotations
 
-from trivet.chaos.lab_guard import lab_of
+from trivet.chaos.lab_guard import require_lab
 from trivet.chaos.result import ScenarioResult
 from trivet.chaos.run import ChaosReport, run_chaos
 from trivet.chaos.scenario import Scenario
-from trivet.chaos.scenarios import catalogue, chosen
+from trivet.chaos.scenarios import catalogue, select_scenarios
 
-__all__ = ["ChaosReport", "Scenario", "ScenarioResult", "catalogue", "chosen", "lab_of", "run_chaos"]
+__all__ = ["ChaosReport", "Scenario", "ScenarioResult", "catalogue", "require_lab", "run_chaos", "select_scenarios"]

@@ -10,7 +10,7 @@ from typing import Protocol
 
 from trivet.chaos.load import Load
 from trivet.chaos.observer import Observer
-from trivet.chaos.record import Record
+from trivet.chaos.record import FaultRecord
 from trivet.chaos.scenario import FaultInjector
 
 
@@ -23,7 +23,7 @@ class Clock(Protocol):
 
 
 @dataclass(frozen=True, slots=True)
-class Pace:
+class Timing:
     """Durations of a scenario's phases, in seconds.
 
     Attributes:
@@ -44,7 +44,7 @@ class Pace:
 
 
 @dataclass(frozen=True, slots=True)
-class Parts:
+class Dependencies:
     """The collaborators of a chaos run.
 
     Attributes:
@@ -60,7 +60,7 @@ class Parts:
     homes: Mapping[str, str]
     eyes: Callable[[], Observer]
     load: Callable[[str], Load]
-    record: Record
+    record: FaultRecord
     come_home: Callable[[], None] = lambda: None
     clock: Clock = time
-    pace: Pace = Pace()
+    pace: Timing = Timing()

@@ -11,7 +11,7 @@ from trivet.chaos.result import ScenarioResult
 
 
 @dataclass(frozen=True, slots=True)
-class ScenarioBegan(Event):
+class ScenarioStarted(Event):
     """A scenario has started. ``place`` is its position in the run, such as ``3/12``."""
 
     kind: ClassVar[str] = "scenario"
@@ -30,7 +30,7 @@ class Injecting(Event):
 
 
 @dataclass(frozen=True, slots=True)
-class Undone(Event):
+class FaultReverted(Event):
     """The fault was reverted, ``seconds`` after its injection."""
 
     kind: ClassVar[str] = "undone"
@@ -48,7 +48,7 @@ class ManualRepair(Event):
 
 
 @dataclass(frozen=True, slots=True)
-class SuiteNoted(Event):
+class SuiteMessage(Event):
     """A message for the operator. ``scenario`` is None if it concerns the whole run."""
 
     kind: ClassVar[str] = "note"
@@ -57,7 +57,7 @@ class SuiteNoted(Event):
 
 
 @dataclass(frozen=True, slots=True)
-class RowMade(Event):
+class ScenarioFinished(Event):
     """A scenario has finished."""
 
     kind: ClassVar[str] = "row"

@@ -11,30 +11,30 @@ from typing import Any
 
 from trivet.containers import instances
 from trivet.containers.machine import POOL
-from trivet.containers.shell import attempt, run
+from trivet.containers.shell import run, run_unchecked
 from trivet.errors import GridError
 from trivet.machines.lab import LabState, chaos_table
-from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.host import HEAL_MEMORY_FILE
+from trivet.node.specs.service_spec import SettingValues
 
 INTERFACE = "eth0"
 POWER_SECONDS = 120.0
 RESCAN_SECONDS = 180
 STORAGE = Path("/var/lib/incus/storage-pools") / POOL
 """The btrfs file system that holds every lab node as a subvolume."""
-FORGET = f"systemctl stop trivet-heal; rm -f {HEAL_MEMORY_FILE.default}; systemctl start trivet-heal"
+RESET_HEAL_MEMORY = f"systemctl stop trivet-heal; rm -f {HEAL_MEMORY_FILE.default}; systemctl start trivet-heal"
 
 
-def referenced_bytes(shown: str, number: str) -> int:
+def referenced_bytes(output: str, subvolume_id: str) -> int:
     """Return a subvolume's referenced bytes from the output of ``btrfs qgroup show --raw``."""
-    for line in shown.splitlines():
+    for line in output.splitlines():
         fields = line.split()
-        if fields and fields[0] == f"0/{number}":
+        if fields and fields[0] == f"0/{subvolume_id}":
             return int(fields[1])
-    raise GridError(f"btrfs reported no usage for subvolume {number}", f"btrfs qgroup show {STORAGE}")
+    raise GridError(f"btrfs reported no usage for subvolume {subvolume_id}", f"btrfs qgroup show {STORAGE}")
 
 
-class LabGround:
+class LabFaultInjector:
     """Implements :class:`trivet.chaos.scenario.FaultInjector` for a lab on this machine."""
 
     def __init__(self, state: LabState, terms: SettingValues) -> None:
@@ -64,10 +64,10 @@ class LabGround:
         return run(command, stdin=stdin, timeout=30, own_session=True)
 
     def allowed(self, command: Sequence[str]) -> bool:
-        return attempt(command, timeout=30, own_session=True).returncode == 0
+        return run_unchecked(command, timeout=30, own_session=True).returncode == 0
 
     def agents_forget(self) -> None:
-        _at_once(lambda node: self.on(node, FORGET), self.nodes)
+        _in_parallel(lambda node: self.on(node, RESET_HEAL_MEMORY), self.nodes)
 
     def port(self, node: str) -> str:
         return str(self._network(node)["host_name"])
@@ -76,7 +76,7 @@ class LabGround:
         return str(self._network(node)["hwaddr"])
 
     def memory_mib(self, node: str) -> int:
-        return instances.listed()[node].memory_mib
+        return instances.list_instances()[node].memory_mib
 
     def limit_disk(self, node: str, room_mib: int | None) -> None:
         # Set the limit on the pool directly. Incus goes through the subvolume, which may reject that when full.
@@ -93,12 +93,12 @@ class LabGround:
         run(["btrfs", "qgroup", "limit", limit, f"0/{subvolume_id}", str(STORAGE)])
 
     def power_off(self, nodes: Sequence[str]) -> None:
-        _at_once(lambda node: instances.stop(node, force=True), nodes)
+        _in_parallel(lambda node: instances.stop(node, force=True), nodes)
 
     def power_on(self, nodes: Sequence[str]) -> None:
-        by_name = instances.listed()
+        by_name = instances.list_instances()
         stopped = [node for node in nodes if by_name[node].state != "Running"]
-        _at_once(lambda node: run(["incus", "start", node], timeout=POWER_SECONDS), stopped)
+        _in_parallel(lambda node: run(["incus", "start", node], timeout=POWER_SECONDS), stopped)
 
     def _network(self, node: str) -> dict[str, Any]:
         state = json.loads(run(["incus", "query", f"/1.0/instances/{node}/state"]))
@@ -106,6 +106,6 @@ class LabGround:
         return network
 
 
-def _at_once(act: Callable[[str], object], nodes: Sequence[str]) -> None:
+def _in_parallel(action: Callable[[str], object], nodes: Sequence[str]) -> None:
     with ThreadPoolExecutor(max_workers=max(1, len(nodes))) as pool:
-        list(pool.map(act, nodes))
+        list(pool.map(action, nodes))

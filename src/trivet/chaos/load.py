@@ -13,8 +13,8 @@ from trivet.model import Environment
 from trivet.probe import BackgroundProbe, ProbeReport, ProbeSettings
 from trivet.probe.workloads import DEFAULT
 
-LONGEST_SECONDS = 1800.0
-MOST_IN_FLIGHT = 500
+MAX_SECONDS = 1800.0
+MIN_IN_FLIGHT_LIMIT = 500
 
 
 class Load(Protocol):
@@ -50,13 +50,13 @@ class ProbeLoad:
         settings = ProbeSettings(
             urls=urls,
             rate=rate,
-            duration=LONGEST_SECONDS,
+            duration=MAX_SECONDS,
             host=environment.domain,
             insecure=True,
             verify_urls=self._tunnels.urls,
             contract=contract or environment.probe_contract or DEFAULT,
             # During an outage, requests pile up for the whole 10 s request timeout.
-            max_in_flight=max(MOST_IN_FLIGHT, round(20 * rate)),
+            max_in_flight=max(MIN_IN_FLIGHT_LIMIT, round(20 * rate)),
         )
         self._probe = BackgroundProbe(settings, events)
 
@@ -75,10 +75,10 @@ class ProbeLoad:
             return self._probe.stop(hurry=True)
 
     def orders(self) -> list[float]:
-        return acknowledged(self._events)
+        return read_order_times(self._events)
 
 
-def acknowledged(events: Path) -> list[float]:
+def read_order_times(events: Path) -> list[float]:
     """Read the scheduled times of acknowledged orders from a probe's event file."""
     with events.open("rb") as lines:
         rows = [json.loads(line) for line in lines if line.startswith(b'{"event":"order"') and line.endswith(b"\n")]

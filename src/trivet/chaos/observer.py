@@ -17,22 +17,22 @@ from types import TracebackType
 from typing import Protocol, Self
 
 from trivet.chaos import watcher
-from trivet.chaos.timeline import Look, Sighting
+from trivet.chaos.timeline import DetectorEvent, HealthSample
 from trivet.machines.remote import Nodes, observe
-from trivet.node.agent.events import EVENTS_DIRECTORY, NEWEST
+from trivet.node.agent.events import CURRENT_FILE, EVENTS_DIRECTORY
 from trivet.node.health.facts import ClusterFacts
 from trivet.node.health.findings import State
 from trivet.node.specs.gateway import HAPROXY_SOCKET
 from trivet.node.status.assess import HealthReport
 
-VERDICT_SECONDS = 2.5
-APART_SECONDS = 0.2
-AGAIN_SECONDS = 2.0
-LONGEST_SECONDS = 1800
+CHECK_INTERVAL_SECONDS = 2.5
+CHECK_PAUSE_SECONDS = 0.2
+RESTART_SECONDS = 2.0
+WATCHER_MAX_SECONDS = 1800
 """An orphaned watcher exits after this time."""
-WATCHED = (str(HAPROXY_SOCKET.default), str(EVENTS_DIRECTORY / NEWEST))
-MOST_SIGHTINGS = 2000
-ENDING_SECONDS = 25.0
+WATCHED_PATHS = (str(HAPROXY_SOCKET.default), str(EVENTS_DIRECTORY / CURRENT_FILE))
+MAX_DETECTOR_EVENTS = 2000
+JOIN_SECONDS = 25.0
 
 
 class Observer(Protocol):
@@ -44,28 +44,28 @@ class Observer(Protocol):
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None: ...
 
-    def health_samples(self) -> list[Look]:
+    def health_samples(self) -> list[HealthSample]:
         """Return the health samples so far, oldest first."""
 
-    def detector_events(self) -> list[Sighting]:
+    def detector_events(self) -> list[DetectorEvent]:
         """Return the events from the nodes' detectors so far."""
 
     def facts(self) -> ClusterFacts:
         """Return the facts of the latest health check; empty before the first."""
 
 
-class LabEyes:
+class LabObserver:
     """Observes a real lab, with one thread for health checks and one watcher process per node."""
 
     def __init__(self, nodes: Nodes) -> None:
         self._nodes = nodes
-        self._looks: list[Look] = []
-        self._sightings: list[Sighting] = []
+        self._samples: list[HealthSample] = []
+        self._detector_events: list[DetectorEvent] = []
         self._facts: ClusterFacts = {}
         self._ended = threading.Event()
         self._watchers: dict[str, subprocess.Popen[str]] = {}
         names = [node.name for node in nodes.environment.nodes]
-        self._threads = [threading.Thread(target=self._judge, daemon=True)]
+        self._threads = [threading.Thread(target=self._check_health, daemon=True)]
         self._threads += [threading.Thread(target=self._watch, args=(name,), daemon=True) for name in names]
 
     def __enter__(self) -> Self:
@@ -80,53 +80,53 @@ class LabEyes:
         for process in list(self._watchers.values()):
             _close(process)
         for thread in self._threads:
-            thread.join(timeout=ENDING_SECONDS)
+            thread.join(timeout=JOIN_SECONDS)
 
-    def health_samples(self) -> list[Look]:
-        return list(self._looks)
+    def health_samples(self) -> list[HealthSample]:
+        return list(self._samples)
 
-    def detector_events(self) -> list[Sighting]:
-        return list(self._sightings)
+    def detector_events(self) -> list[DetectorEvent]:
+        return list(self._detector_events)
 
     def facts(self) -> ClusterFacts:
         return self._facts
 
-    def _judge(self) -> None:
+    def _check_health(self) -> None:
         while not self._ended.is_set():
             started = time.time()
-            observation = observe(self._nodes, pause_seconds=APART_SECONDS)
+            observation = observe(self._nodes, pause_seconds=CHECK_PAUSE_SECONDS)
             self._facts = observation.facts
-            self._looks.append(look_of(observation.verdict, started, time.time()))
-            self._ended.wait(VERDICT_SECONDS)
+            self._samples.append(health_sample(observation.verdict, started, time.time()))
+            self._ended.wait(CHECK_INTERVAL_SECONDS)
 
     def _watch(self, node: str) -> None:
         """Run a watcher on the node, and restart it if it exits, as when the node loses power."""
         while not self._ended.is_set():
-            process = _watcher(node)
+            process = _start_watcher(node)
             self._watchers[node] = process
             if self._ended.is_set():
                 # __exit__ may have run before the process was registered, and then would not close it.
                 _close(process)
             assert process.stdout is not None
             for line in process.stdout:
-                if len(self._sightings) < MOST_SIGHTINGS:
-                    self._sightings.append(Sighting(**json.loads(line)))
+                if len(self._detector_events) < MAX_DETECTOR_EVENTS:
+                    self._detector_events.append(DetectorEvent(**json.loads(line)))
             _close(process)
-            self._ended.wait(AGAIN_SECONDS)
+            self._ended.wait(RESTART_SECONDS)
 
 
-def look_of(verdict: HealthReport, asked: float, answered: float) -> Look:
+def health_sample(report: HealthReport, started: float, finished: float) -> HealthSample:
     """Summarize a health report as one line per problem, including its suggested command."""
     problems = []
-    for finding in verdict.problems:
+    for finding in report.problems:
         text = f"{finding.state}: {finding.node or 'cluster'}: {finding.service}: {finding.reason}"
         problems.append(f"{text}; next: {finding.next_command}" if finding.next_command else text)
-    return Look(asked, answered, verdict.state is State.HEALTHY, tuple(problems))
+    return HealthSample(started, finished, report.state is State.HEALTHY, tuple(problems))
 
 
-def _watcher(node: str) -> subprocess.Popen[str]:
+def _start_watcher(node: str) -> subprocess.Popen[str]:
     source = Path(watcher.__file__).read_text(encoding="utf-8")
-    program = ["python3", "-I", "-S", "-c", source, node, str(LONGEST_SECONDS), *WATCHED]
+    program = ["python3", "-I", "-S", "-c", source, node, str(WATCHER_MAX_SECONDS), *WATCHED_PATHS]
     # In its own session, so that Ctrl-C reaches only the test run. The watcher exits when its standard input closes.
     return subprocess.Popen(
         ["incus", "exec", node, "--", *program],

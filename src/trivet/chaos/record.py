@@ -14,7 +14,7 @@ from trivet.chaos.scenario import Targets
 from trivet.errors import InputError
 
 
-class Record:
+class FaultRecord:
     """The fault record and the run lock in a lab's directory."""
 
     def __init__(self, directory: Path) -> None:

@@ -23,8 +23,8 @@ from collections import deque
 TUNSETIFF = 0x400454CA
 IFF_TAP = 0x0002
 IFF_NO_PI = 0x1000
-LARGEST_FRAME = 65536
-MOST_WAITING = 100_000
+MAX_FRAME_BYTES = 65536
+MAX_QUEUED_FRAMES = 100_000
 """Frames beyond this many are dropped, as by a full queue."""
 
 
@@ -35,7 +35,7 @@ def open_tap(name: str) -> int:
     return device
 
 
-def plug_in(bridge: str, port: str, address: str, tap: str, table: str) -> None:
+def attach_tap(bridge: str, port: str, address: str, tap: str, table: str) -> None:
     """Insert the TAP device between the port and its bridge, in one direction."""
     run("ip", "link", "set", tap, "master", bridge, "up")
     # The bridge must never send to the TAP device, and must keep the node's address on its real port.
@@ -46,10 +46,10 @@ def plug_in(bridge: str, port: str, address: str, tap: str, table: str) -> None:
     run("nft", f"table netdev {table} {{ {chain}; }}")
 
 
-def relay(device: int, delay: float, ends: float) -> None:
+def relay(device: int, delay: float, deadline: float) -> None:
     """Write each frame back after the delay, in order, until the device is deleted or the deadline passes."""
     waiting: deque[tuple[float, bytes]] = deque()
-    while (now := time.monotonic()) < ends:
+    while (now := time.monotonic()) < deadline:
         while waiting and waiting[0][0] <= now:
             frame = waiting.popleft()[1]
             with contextlib.suppress(BlockingIOError):
@@ -58,8 +58,8 @@ def relay(device: int, delay: float, ends: float) -> None:
         if not select.select([device], [], [], max(0.0, timeout))[0]:
             continue
         with contextlib.suppress(BlockingIOError):
-            while len(waiting) < MOST_WAITING:
-                waiting.append((time.monotonic() + delay, os.read(device, LARGEST_FRAME)))
+            while len(waiting) < MAX_QUEUED_FRAMES:
+                waiting.append((time.monotonic() + delay, os.read(device, MAX_FRAME_BYTES)))
 
 
 def run(*command: str) -> None:
@@ -69,7 +69,7 @@ def run(*command: str) -> None:
 def main(bridge: str, port: str, address: str, tap: str, table: str, milliseconds: str, seconds: str) -> None:
     """Set up the relay and fork into the background."""
     device = open_tap(tap)
-    plug_in(bridge, port, address, tap, table)
+    attach_tap(bridge, port, address, tap, table)
     if os.fork():
         os._exit(0)
     os.setsid()

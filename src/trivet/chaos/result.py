@@ -9,7 +9,7 @@ from itertools import pairwise
 from typing import Any, Self
 
 from trivet.chaos.scenario import Goal, Scenario
-from trivet.chaos.timeline import Detected, Recovered
+from trivet.chaos.timeline import Detection, Recovery
 from trivet.node.health import formats
 from trivet.probe import FailureKind, ProbeReport
 
@@ -18,7 +18,7 @@ ORDER_FAILURES = frozenset({FailureKind.ORDER_LOST, FailureKind.ORDER_DUPLICATE}
 
 
 @dataclass(frozen=True, slots=True)
-class Customers:
+class ClientImpact:
     """What the probe measured over its whole run. Times are in seconds.
 
     Attributes:
@@ -79,7 +79,7 @@ class ScenarioResult:
     detected_by: str | None = None
     recovered_after: float | None = None
     alone: bool = False
-    customers: Customers | None = None
+    customers: ClientImpact | None = None
     human_needed: bool = False
     human_expected: bool = False
     said: tuple[str, ...] = ()
@@ -102,29 +102,29 @@ class ScenarioResult:
         for name in ("struck", "said", "missed"):
             values[name] = tuple(values.get(name, ()))
         if values.get("customers") is not None:
-            values["customers"] = Customers(**formats.known_keys(Customers, values["customers"]))
+            values["customers"] = ClientImpact(**formats.known_keys(ClientImpact, values["customers"]))
         return cls(**values)
 
 
-def skipped_row(scenario: Scenario, at: str, reason: str) -> ScenarioResult:
+def skipped_result(scenario: Scenario, at: str, reason: str) -> ScenarioResult:
     return ScenarioResult(scenario.name, scenario.group, scenario.sentence, str(scenario.goal), at, skipped=reason)
 
 
-def unbroken_row(scenario: Scenario, at: str, reason: str) -> ScenarioResult:
+def no_effect_result(scenario: Scenario, at: str, reason: str) -> ScenarioResult:
     """Return the failed result of a scenario in which the injection had no effect."""
     return ScenarioResult(scenario.name, scenario.group, scenario.sentence, str(scenario.goal), at, missed=(reason,))
 
 
-def row_of(
+def build_result(
     scenario: Scenario,
     at: str,
-    struck: Sequence[str],
-    customers: Customers,
-    detected: Detected | None,
-    recovered: Recovered | None,
-    said: Sequence[str] = (),
+    target_nodes: Sequence[str],
+    impact: ClientImpact,
+    detected: Detection | None,
+    recovered: Recovery | None,
+    problems: Sequence[str] = (),
     *,
-    left: bool = False,
+    still_unhealthy: bool = False,
 ) -> ScenarioResult:
     """Return the result of a scenario that ran."""
     needs_operator = recovered is None
@@ -134,23 +134,23 @@ def row_of(
         scenario.sentence,
         str(scenario.goal),
         at,
-        struck=tuple(struck),
-        detected_after=_tenths(detected.seconds if detected else None),
+        struck=tuple(target_nodes),
+        detected_after=_round_to_tenths(detected.seconds if detected else None),
         detected_by=detected.by if detected else None,
-        recovered_after=_tenths(recovered.seconds if recovered else None),
+        recovered_after=_round_to_tenths(recovered.seconds if recovered else None),
         alone=recovered is not None and recovered.alone,
-        customers=customers,
+        customers=impact,
         human_needed=needs_operator,
         human_expected=scenario.human,
-        said=tuple(said),
-        left=left,
-        missed=(*missed(scenario.goal, customers), *_unexpected(scenario, needs_operator, said)),
+        said=tuple(problems),
+        left=still_unhealthy,
+        missed=(*goal_violations(scenario.goal, impact), *_recovery_violations(scenario, needs_operator, problems)),
     )
 
 
-def customers_of(
-    report: ProbeReport, homes: Mapping[str, str], struck: Sequence[str], orders: Sequence[float]
-) -> Customers:
+def measure_impact(
+    report: ProbeReport, homes: Mapping[str, str], target_nodes: Sequence[str], orders: Sequence[float]
+) -> ClientImpact:
     """Compute the client impact from the probe's report.
 
     Args:
@@ -158,8 +158,8 @@ def customers_of(
         orders: the scheduled times of acknowledged orders, in seconds from the probe's start.
     """
     marks = {mark.phase: mark.at for mark in report.marks}
-    other_gaps = [gap.seconds for url, gap in report.gateway_gaps.items() if homes[url] not in struck]
-    target_gaps = [gap.seconds for url, gap in report.gateway_gaps.items() if homes[url] in struck]
+    other_gaps = [gap.seconds for url, gap in report.gateway_gaps.items() if homes[url] not in target_nodes]
+    target_gaps = [gap.seconds for url, gap in report.gateway_gaps.items() if homes[url] in target_nodes]
     writes, reads = 0, 0
     kinds: dict[str, int] = {}
     for request, figures in report.kinds.items():
@@ -168,7 +168,7 @@ def customers_of(
         reads += 0 if request in report.contract.writes else sum(failed.values())
         kinds = {kind: kinds.get(kind, 0) + failed.get(kind, 0) for kind in {**kinds, **failed}}
     order_report = report.orders
-    return Customers(
+    return ClientImpact(
         requests=report.total.requests,
         failed_before=report.phases["before"].failures,
         failed_reads=reads,
@@ -177,57 +177,57 @@ def customers_of(
         longest_gap=report.longest_gap.seconds,
         other_gap=max(other_gaps, default=None),
         home_gap=target_gaps[0] if len(target_gaps) == 1 else None,
-        order_gap=_longest_between(orders) if order_report else None,
-        orders_again=_after(orders, marks.get("undone")) if order_report else None,
+        order_gap=_longest_interval(orders) if order_report else None,
+        orders_again=_time_to_first(orders, marks.get("undone")) if order_report else None,
         orders_acknowledged=order_report.acknowledged if order_report else None,
         orders_lost=order_report.missing if order_report and order_report.verified else None,
         orders_double=order_report.duplicates if order_report and order_report.verified else None,
     )
 
 
-def missed(goal: Goal, customers: Customers) -> tuple[str, ...]:
+def goal_violations(goal: Goal, impact: ClientImpact) -> tuple[str, ...]:
     """List the ways in which the client impact violates the goal."""
     problems = []
-    has_orders = customers.orders_acknowledged is not None
-    if has_orders and customers.orders_lost is None:
+    has_orders = impact.orders_acknowledged is not None
+    if has_orders and impact.orders_lost is None:
         problems.append("the orders could not be verified on every node")
-    elif customers.orders_lost:
-        problems.append(f"{customers.orders_lost} acknowledged orders lost")
-    if customers.orders_double:
-        problems.append(f"{customers.orders_double} duplicate orders")
-    if goal.failed is not None and customers.failed > goal.failed:
-        problems.append(f"{customers.failed} failed requests instead of {goal.failed}")
+    elif impact.orders_lost:
+        problems.append(f"{impact.orders_lost} acknowledged orders lost")
+    if impact.orders_double:
+        problems.append(f"{impact.orders_double} duplicate orders")
+    if goal.failed is not None and impact.failed > goal.failed:
+        problems.append(f"{impact.failed} failed requests instead of {goal.failed}")
     for name, limit, seconds in (
-        ("longest gap", goal.gap, customers.longest_gap),
-        ("longest gap on the other addresses", goal.other_gap, customers.other_gap),
-        ("longest gap on the target's address", goal.home_gap, customers.home_gap),
-        ("longest time without an order", goal.order_gap if has_orders else None, customers.order_gap),
-        ("orders accepted again after", goal.orders_again if has_orders else None, customers.orders_again),
+        ("longest gap", goal.gap, impact.longest_gap),
+        ("longest gap on the other addresses", goal.other_gap, impact.other_gap),
+        ("longest gap on the target's address", goal.home_gap, impact.home_gap),
+        ("longest time without an order", goal.order_gap if has_orders else None, impact.order_gap),
+        ("orders accepted again after", goal.orders_again if has_orders else None, impact.orders_again),
     ):
         if limit is not None and (seconds is None or seconds > limit):
             problems.append(f"{name} {'never' if seconds is None else f'{seconds:.1f} s'} instead of {limit:g} s")
     return tuple(problems)
 
 
-def _unexpected(scenario: Scenario, human: bool, said: Sequence[str]) -> tuple[str, ...]:
-    if human and not scenario.human:
+def _recovery_violations(scenario: Scenario, needs_operator: bool, problems: Sequence[str]) -> tuple[str, ...]:
+    if needs_operator and not scenario.human:
         return (f"not healthy within {scenario.limit:g} s",)
-    if human and not any("next: " in problem for problem in said):
+    if needs_operator and not any("next: " in problem for problem in problems):
         return ("the health report suggests no command for the operator",)
     return ()
 
 
-def _longest_between(moments: Sequence[float]) -> float:
-    ordered = sorted(moments)
+def _longest_interval(times: Sequence[float]) -> float:
+    ordered = sorted(times)
     return round(max((later - earlier for earlier, later in pairwise(ordered)), default=0.0), 3)
 
 
-def _after(moments: Sequence[float], since: float | None) -> float | None:
+def _time_to_first(times: Sequence[float], since: float | None) -> float | None:
     if since is None:
         return None
-    first = min((timestamp for timestamp in moments if timestamp >= since), default=None)
+    first = min((timestamp for timestamp in times if timestamp >= since), default=None)
     return None if first is None else round(first - since, 3)
 
 
-def _tenths(seconds: float | None) -> float | None:
+def _round_to_tenths(seconds: float | None) -> float | None:
     return None if seconds is None else round(seconds, 1)

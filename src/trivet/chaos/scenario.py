@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Protocol
 
-from trivet.node.specs.contract import SettingValues
+from trivet.node.specs.service_spec import SettingValues
 
 
 class Where(StrEnum):
@@ -91,7 +91,7 @@ Act = Callable[[FaultInjector, Targets], None]
 """An action on the lab. An undo action must be idempotent, and safe after a partial injection."""
 
 
-def possible(_ground: FaultInjector) -> str | None:
+def possible(_injector: FaultInjector) -> str | None:
     """Return no skip reason: the scenario can run on every lab."""
     return None
 

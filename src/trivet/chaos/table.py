@@ -7,7 +7,7 @@ import json
 from collections.abc import Sequence
 from pathlib import Path
 
-from trivet.chaos.result import Customers, ScenarioResult
+from trivet.chaos.result import ClientImpact, ScenarioResult
 from trivet.errors import InputError
 from trivet.node.common.atomic import replace_file
 from trivet.node.health import formats
@@ -26,13 +26,13 @@ COLUMNS = (
     "manual repair",
     "goal",
 )
-NOTHING = "–"
+NO_VALUE = "–"
 
 
 def cells(row: ScenarioResult) -> tuple[str, ...]:
     """Format a result as one cell per entry of ``COLUMNS``."""
     if row.customers is None:
-        return row.scenario, *[NOTHING] * (len(COLUMNS) - 2), _goal(row)
+        return row.scenario, *[NO_VALUE] * (len(COLUMNS) - 2), _goal(row)
     impact = row.customers
     return (
         row.scenario,
@@ -50,11 +50,11 @@ def cells(row: ScenarioResult) -> tuple[str, ...]:
     )
 
 
-def _lost(customers: Customers) -> str:
-    if customers.orders_acknowledged is None:
-        return NOTHING
-    lost = "unknown" if customers.orders_lost is None else str(customers.orders_lost)
-    return f"{lost} of {customers.orders_acknowledged}"
+def _lost(impact: ClientImpact) -> str:
+    if impact.orders_acknowledged is None:
+        return NO_VALUE
+    lost = "unknown" if impact.orders_lost is None else str(impact.orders_lost)
+    return f"{lost} of {impact.orders_acknowledged}"
 
 
 def _goal(row: ScenarioResult) -> str:
@@ -65,7 +65,7 @@ def _goal(row: ScenarioResult) -> str:
 
 def markdown(rows: Sequence[ScenarioResult]) -> str:
     """Format the table, each scenario's description, and the problems reported before each manual repair."""
-    lines = [_line(COLUMNS), _line(["---"] * len(COLUMNS)), *(_line(cells(row)) for row in rows), ""]
+    lines = [_table_row(COLUMNS), _table_row(["---"] * len(COLUMNS)), *(_table_row(cells(row)) for row in rows), ""]
     lines += [f"- `{row.scenario}`: {row.sentence}. Goal: {row.goal}." for row in rows]
     for row in rows:
         if row.said:
@@ -73,7 +73,7 @@ def markdown(rows: Sequence[ScenarioResult]) -> str:
                 "",
                 f"Problems reported by `trivet status` for `{row.scenario}`:",
                 "",
-                *(f"- {_plain(item)}" for item in row.said),
+                *(f"- {_escape(item)}" for item in row.said),
             ]
     return "\n".join(lines) + "\n"
 
@@ -97,11 +97,11 @@ def read_rows(path: Path) -> list[ScenarioResult]:
         ) from error
 
 
-def merged(
-    known: Sequence[ScenarioResult], fresh: Sequence[ScenarioResult], order: Sequence[str]
+def merge_results(
+    earlier: Sequence[ScenarioResult], new: Sequence[ScenarioResult], order: Sequence[str]
 ) -> list[ScenarioResult]:
     """Merge new results over earlier ones, sorted by the scenario names in `order`."""
-    rows = {row.scenario: row for row in (*known, *fresh)}
+    rows = {row.scenario: row for row in (*earlier, *new)}
     positions = {name: position for position, name in enumerate(order)}
     return sorted(rows.values(), key=lambda row: positions.get(row.scenario, len(positions)))
 
@@ -118,7 +118,7 @@ def write(path: Path, rows: Sequence[ScenarioResult], lab: str) -> Path:
 
 def _detected(row: ScenarioResult) -> str:
     detector = "health check" if row.detected_by == "verdict" else row.detected_by
-    return NOTHING if row.detected_after is None else f"{row.detected_after:.1f} s ({detector})"
+    return NO_VALUE if row.detected_after is None else f"{row.detected_after:.1f} s ({detector})"
 
 
 def _recovered(row: ScenarioResult) -> str:
@@ -133,12 +133,12 @@ def _human(row: ScenarioResult) -> str:
 
 
 def _seconds(seconds: float | None) -> str:
-    return NOTHING if seconds is None else f"{seconds:.2f} s"
+    return NO_VALUE if seconds is None else f"{seconds:.2f} s"
 
 
-def _line(words: Sequence[str]) -> str:
-    return "| " + " | ".join(_plain(value) for value in words) + " |"
+def _table_row(values: Sequence[str]) -> str:
+    return "| " + " | ".join(_escape(value) for value in values) + " |"
 
 
-def _plain(text: str) -> str:
+def _escape(text: str) -> str:
     return text.replace("|", "\\|").replace("\n", " ")

@@ -12,7 +12,7 @@ from trivet.node.services.database.roles import writer
 from trivet.node.services.redis.roles import redis_primary
 
 
-def aim_at(where: Where, nodes: Sequence[str], facts: ClusterFacts) -> Targets:
+def select_targets(where: Where, nodes: Sequence[str], facts: ClusterFacts) -> Targets:
     """Select the targets from `nodes`, which are ordered by ID. Prefer the last node with the fewest roles.
 
     Raises:
@@ -25,13 +25,13 @@ def aim_at(where: Where, nodes: Sequence[str], facts: ClusterFacts) -> Targets:
         "cache": redis_primary(facts, "cache"),
         "session": redis_primary(facts, "session"),
     }
-    victim = _victim(where, nodes, holders)
+    victim = _select_node(where, nodes, holders)
     if victim is None:
         raise ChaosHalted(f"cannot determine which node is {where}")
     return Targets((victim,), tuple(node for node in nodes if node != victim))
 
 
-def _victim(where: Where, nodes: Sequence[str], holders: dict[str, str | None]) -> str | None:
+def _select_node(where: Where, nodes: Sequence[str], holders: dict[str, str | None]) -> str | None:
     required_role = {Where.WRITER: "writer", Where.CACHE_PRIMARY: "cache", Where.SESSION_PRIMARY: "session"}
     if where in required_role:
         return holders[required_role[where]]

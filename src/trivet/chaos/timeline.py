@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 
 @dataclass(frozen=True, slots=True)
-class Look:
+class HealthSample:
     """One health check: when it started (``asked``) and finished (``answered``), and its problems (``words``)."""
 
     asked: float
@@ -18,7 +18,7 @@ class Look:
 
 
 @dataclass(frozen=True, slots=True)
-class Sighting:
+class DetectorEvent:
     """An event from a node's detector: HAProxy marked a server down, an address moved, or the healer logged it."""
 
     at: float
@@ -28,7 +28,7 @@ class Sighting:
 
 
 @dataclass(frozen=True, slots=True)
-class Detected:
+class Detection:
     """The first detector to report the fault, and the seconds since the injection."""
 
     seconds: float
@@ -36,7 +36,7 @@ class Detected:
 
 
 @dataclass(frozen=True, slots=True)
-class Recovered:
+class Recovery:
     """The time until the lab was healthy again.
 
     If ``alone`` is true, the fault had not been reverted and ``seconds`` counts from the injection. Otherwise it counts
@@ -47,39 +47,41 @@ class Recovered:
     alone: bool
 
 
-def detected(looks: Iterable[Look], sightings: Iterable[Sighting], injected: float) -> Detected | None:
+def first_detection(
+    samples: Iterable[HealthSample], events: Iterable[DetectorEvent], injected: float
+) -> Detection | None:
     """Return the first detection after the injection, or None. A health check counts from when it finished."""
     detections = [
-        Detected(sample.answered - injected, "verdict")
-        for sample in looks
+        Detection(sample.answered - injected, "verdict")
+        for sample in samples
         if sample.asked >= injected and not sample.healthy
     ]
-    detections += [Detected(item.at - injected, item.detector) for item in sightings if item.at >= injected]
+    detections += [Detection(item.at - injected, item.detector) for item in events if item.at >= injected]
     return min(detections, key=lambda item: item.seconds, default=None)
 
 
-def recovered(looks: Sequence[Look], injected: float, undone: float | None) -> Recovered | None:
+def find_recovery(samples: Sequence[HealthSample], injected: float, undone: float | None) -> Recovery | None:
     """Return when the lab became healthy and stayed so, or None. The time is 0 if it was never unhealthy.
 
     Args:
         undone: when the fault was reverted, if it was.
     """
-    after = [sample for sample in looks if sample.asked >= injected]
+    after = [sample for sample in samples if sample.asked >= injected]
     unhealthy = [number for number, sample in enumerate(after) if not sample.healthy]
     if not unhealthy:
-        return Recovered(0.0, alone=True) if after else None
+        return Recovery(0.0, alone=True) if after else None
     if unhealthy[-1] + 1 == len(after):
         return None
     first_healthy = after[unhealthy[-1] + 1]
     if undone is None or first_healthy.answered < undone:
-        return Recovered(first_healthy.answered - injected, alone=True)
-    return Recovered(max(0.0, first_healthy.answered - undone), alone=False)
+        return Recovery(first_healthy.answered - injected, alone=True)
+    return Recovery(max(0.0, first_healthy.answered - undone), alone=False)
 
 
-def settled(looks: Sequence[Look], since: float, stable: float) -> bool:
+def is_stable(samples: Sequence[HealthSample], since: float, stable: float) -> bool:
     """Return whether the checks started after `since` end with a healthy streak of at least `stable` seconds."""
-    streak: list[Look] = []
-    for sample in reversed(looks):
+    streak: list[HealthSample] = []
+    for sample in reversed(samples):
         if not sample.healthy or sample.asked < since:
             break
         streak.append(sample)

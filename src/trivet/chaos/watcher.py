@@ -25,31 +25,31 @@ from pathlib import Path
 from typing import Any
 
 POLL_SECONDS = 0.5
-ANSWER_SECONDS = 1.0
-GONE = "no answer"
+TIMEOUT_SECONDS = 1.0
+UNRESPONSIVE = "no answer"
 SIOCGIFCONF = 0x8912
 INTERFACE_BYTES = 40
 """The size of ``struct ifreq`` on 64-bit machines."""
-MOST_ADDRESSES = 100
+MAX_ADDRESSES = 100
 
 States = dict[str, str]
 
 
-def proxy_states(place: str) -> States:
+def proxy_states(socket_path: str) -> States:
     """Return the state of each HAProxy server, or a single ``haproxy`` entry if its socket does not respond."""
     try:
         with socket.socket(socket.AF_UNIX) as connection:
-            connection.settimeout(ANSWER_SECONDS)
-            connection.connect(place)
+            connection.settimeout(TIMEOUT_SECONDS)
+            connection.connect(socket_path)
             connection.sendall(b"show stat -1 4 -1\n")
             response = b"".join(iter(lambda: connection.recv(65536), b""))
     except OSError:
-        return {"haproxy": GONE}
+        return {"haproxy": UNRESPONSIVE}
     rows = csv.DictReader(io.StringIO(response.decode("utf-8", "replace").removeprefix("# ").strip()))
     return {f"{row['pxname']}/{row['svname']}": row["status"].split(" ")[0] for row in rows}
 
 
-def taken_out(before: States, now: States) -> Iterator[str]:
+def newly_down(before: States, now: States) -> Iterator[str]:
     """Describe each server that has gone down, and HAProxy itself if it has stopped responding."""
     if "haproxy" in now and "haproxy" not in before:
         yield "haproxy is not responding"
@@ -60,7 +60,7 @@ def taken_out(before: States, now: States) -> Iterator[str]:
 
 def held_addresses() -> frozenset[str]:
     """Return the node's IPv4 addresses, excluding ``lo``, where every node has the gateway addresses."""
-    buffer = array.array("B", bytes(INTERFACE_BYTES * MOST_ADDRESSES))
+    buffer = array.array("B", bytes(INTERFACE_BYTES * MAX_ADDRESSES))
     request = struct.pack("iP", len(buffer), buffer.buffer_info()[0])
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as any_socket:
         filled = struct.unpack("iP", fcntl.ioctl(any_socket, SIOCGIFCONF, request))[0]
@@ -75,9 +75,9 @@ class Tail:
 
     def __init__(self, path: Path) -> None:
         self._path = path
-        self._inode, self._position = self._now()
+        self._inode, self._position = self._stat()
 
-    def _now(self) -> tuple[int, int]:
+    def _stat(self) -> tuple[int, int]:
         try:
             status = self._path.stat()
         except OSError:
@@ -86,7 +86,7 @@ class Tail:
 
     def lines(self) -> list[str]:
         """Return the new complete lines."""
-        inode, size = self._now()
+        inode, size = self._stat()
         if inode != self._inode or size < self._position:
             self._inode, self._position = inode, 0
         if size == self._position:
@@ -118,7 +118,7 @@ def main(node: str, seconds: float, haproxy: str, healer: str) -> None:
     addresses = held_addresses()
     while time.monotonic() < deadline and not select.select([0], [], [], POLL_SECONDS)[0]:
         before, states = states, proxy_states(haproxy)
-        for text in taken_out(before, states):
+        for text in newly_down(before, states):
             emit("haproxy", text)
         previous, addresses = addresses, held_addresses()
         if previous != addresses:

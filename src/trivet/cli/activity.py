@@ -13,7 +13,7 @@ from trivet.api import Grid
 from trivet.cli.arguments import Json
 from trivet.cli.output import output_for
 from trivet.model.labels import label
-from trivet.text import visible
+from trivet.text import escape_controls
 
 app = typer.Typer(no_args_is_help=True, help="Show activities, runs and events of an environment.")
 
@@ -59,4 +59,4 @@ def log(
     if json:
         output_for(json).data({"activity": name, "log": text.removesuffix("\n").split("\n")})
         return
-    typer.echo(visible(text), nl=False)
+    typer.echo(escape_controls(text), nl=False)

@@ -6,13 +6,13 @@ from __future__ import annotations
 import typer
 
 from trivet.api import Environment
-from trivet.cli.arguments import Json, OnlyEnv
+from trivet.cli.arguments import DefaultEnv, Json
 from trivet.cli.output import output_for
 
 FAILED = 1
 
 
-def send_test_alert(env: OnlyEnv, json: Json = False) -> None:
+def send_test_alert(env: DefaultEnv, json: Json = False) -> None:
     """Send a test alert from every service node to every receiver.
 
     Uses the receivers of the last converge. Mail counts as accepted once it is queued on the node.

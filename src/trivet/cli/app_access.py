@@ -11,9 +11,9 @@ from rich.table import Table
 
 from trivet.api import Environment
 from trivet.api.types import LogLine
-from trivet.cli.arguments import Inner, Json, OnlyInner
+from trivet.cli.arguments import DefaultEnvOrBranch, EnvOrBranch, Json
 from trivet.cli.output import Output, output_for
-from trivet.text import visible
+from trivet.text import escape_controls
 
 INCOMPLETE = 1
 
@@ -24,7 +24,7 @@ NodeName = Annotated[str, typer.Option("--node", metavar="NODE", help="Default: 
 
 
 def ssh(
-    env: Inner,
+    env: EnvOrBranch,
     words: Annotated[
         list[str] | None, typer.Argument(metavar="[NODE] [-- COMMAND...]", help="Node, and command to run.")
     ] = None,
@@ -45,7 +45,7 @@ def ssh(
     environment.exec(argv, node=node, application=application, machine=machine, terminal=terminal)
 
 
-def relationships(env: OnlyInner, json: Json = False) -> None:
+def relationships(env: DefaultEnvOrBranch, json: Json = False) -> None:
     """List the application's services and their addresses.
 
     Example: trivet relationships shop:feature/checkout
@@ -64,7 +64,7 @@ def relationships(env: OnlyInner, json: Json = False) -> None:
 
 
 def logs(
-    env: Inner,
+    env: EnvOrBranch,
     name: Annotated[str, typer.Argument(metavar="[NAME]", help="Log name. Omit it to list the logs.")] = "",
     node: Annotated[str, typer.Option("--node", metavar="NODE", help="Only this node.")] = "",
     lines: Annotated[int, typer.Option("--lines", "-n", min=0, help="Number of lines per node.")] = 100,
@@ -87,20 +87,20 @@ def logs(
             output.print("\n".join(names))
         return
     if follow:
-        problems = environment.follow_logs(name, lambda line: _show(output, line), node=node, lines=lines)
+        problems = environment.follow_logs(name, lambda line: _print_line(output, line), node=node, lines=lines)
     else:
         log = environment.logs(name, node=node, lines=lines)
         problems = log.errors
         for line in log.lines:
-            _show(output, line)
+            _print_line(output, line)
     for node_name, problem in problems.items():
         output.event("missing", text=f"{node_name}: cannot read the log {name}: {problem}")
     if problems:
         raise typer.Exit(INCOMPLETE)
 
 
-def _show(output: Output, line: LogLine) -> None:
+def _print_line(output: Output, line: LogLine) -> None:
     if output.json:
         output.data({"node": line.node, "text": line.text})
     else:
-        typer.echo(visible(f"{line.node} | {line.text}"))
+        typer.echo(escape_controls(f"{line.node} | {line.text}"))

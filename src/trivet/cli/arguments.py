@@ -9,18 +9,18 @@ import typer
 
 from trivet.api import known_environments
 
-WHAT = "Inventory directory or lab."
+ENV_HELP = "Inventory directory or lab."
 
-Env = Annotated[str, typer.Argument(metavar="ENV", help=WHAT, autocompletion=known_environments)]
-OnlyEnv = Annotated[
-    str, typer.Argument(metavar="ENV", help=WHAT, envvar="TRIVET_ENV", autocompletion=known_environments)
+Env = Annotated[str, typer.Argument(metavar="ENV", help=ENV_HELP, autocompletion=known_environments)]
+DefaultEnv = Annotated[
+    str, typer.Argument(metavar="ENV", help=ENV_HELP, envvar="TRIVET_ENV", autocompletion=known_environments)
 ]
 """For a command without other arguments: defaults to $TRIVET_ENV."""
-WHAT_INSIDE = "Inventory directory, lab or PROJECT:BRANCH."
-Inner = Annotated[str, typer.Argument(metavar="ENV", help=WHAT_INSIDE, autocompletion=known_environments)]
+ENV_OR_BRANCH_HELP = "Inventory directory, lab or PROJECT:BRANCH."
+EnvOrBranch = Annotated[str, typer.Argument(metavar="ENV", help=ENV_OR_BRANCH_HELP, autocompletion=known_environments)]
 """For a command that also works on a branch environment."""
-OnlyInner = Annotated[
-    str, typer.Argument(metavar="ENV", help=WHAT_INSIDE, envvar="TRIVET_ENV", autocompletion=known_environments)
+DefaultEnvOrBranch = Annotated[
+    str, typer.Argument(metavar="ENV", help=ENV_OR_BRANCH_HELP, envvar="TRIVET_ENV", autocompletion=known_environments)
 ]
 Json = Annotated[bool, typer.Option("--json", help="Print JSON.")]
 Yes = Annotated[bool, typer.Option("--yes", "-y", help="Do not prompt.")]

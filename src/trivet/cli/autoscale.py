@@ -10,19 +10,19 @@ import typer
 
 from trivet.api import Environment
 from trivet.api.types import StopRequest
-from trivet.cli.arguments import Json, OnlyEnv
-from trivet.cli.change import stoppable
+from trivet.cli.arguments import DefaultEnv, Json
+from trivet.cli.change import stop_on_signals
 from trivet.cli.output import Output, output_for
-from trivet.cli.progress import tell
+from trivet.cli.progress import print_event
 from trivet.errors import TrivetError
 
-LOOK_SECONDS = 30
+INTERVAL_SECONDS = 30
 
 
 def autoscale(
-    env: OnlyEnv,
+    env: DefaultEnv,
     plan: Annotated[bool, typer.Option("--plan", help="Only show the decision.")] = False,
-    watch: Annotated[bool, typer.Option("--watch", help=f"Repeat every {LOOK_SECONDS} s.")] = False,
+    watch: Annotated[bool, typer.Option("--watch", help=f"Repeat every {INTERVAL_SECONDS} s.")] = False,
     json: Json = False,
 ) -> None:
     """Scale the web nodes to the load, without prompting.
@@ -35,24 +35,24 @@ def autoscale(
     """
     output = output_for(json)
     if not watch:
-        with stoppable(output, after_step=True) as stop:
-            _look(env, output, stop, plan=plan)
+        with stop_on_signals(output, after_step=True) as stop:
+            _scale_once(env, output, stop, plan=plan)
         return
     Environment.load(env).check_autoscale()
-    with stoppable(output, after_step=True) as stop:
+    with stop_on_signals(output, after_step=True) as stop:
         while not stop.by:
             try:
-                _look(env, output, stop, plan=plan)
+                _scale_once(env, output, stop, plan=plan)
             except TrivetError as error:
                 if stop.by:
                     raise
                 output.event("failed", style="red", text=error.message, next_command=error.next_command)
-            next_check = time.monotonic() + LOOK_SECONDS
+            next_check = time.monotonic() + INTERVAL_SECONDS
             while not stop.by and time.monotonic() < next_check:
                 time.sleep(0.2)
 
 
-def _look(env: str, output: Output, stop: StopRequest, *, plan: bool) -> None:
+def _scale_once(env: str, output: Output, stop: StopRequest, *, plan: bool) -> None:
     environment = Environment.load(env)
     decision = environment.plan_autoscale()
     if output.json:
@@ -64,4 +64,4 @@ def _look(env: str, output: Output, stop: StopRequest, *, plan: bool) -> None:
             f"(now {decision.web_nodes}): {decision.reason}"
         )
     if not plan:
-        environment.autoscale(decision, listener=lambda event: tell(output, event), stop=stop)
+        environment.autoscale(decision, listener=lambda event: print_event(output, event), stop=stop)

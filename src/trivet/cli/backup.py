@@ -11,9 +11,9 @@ from rich.table import Table
 
 from trivet.api import Environment
 from trivet.api.types import Backup, Event, Verification
-from trivet.cli.arguments import Env, Json, OnlyEnv, Yes
+from trivet.cli.arguments import DefaultEnv, Env, Json, Yes
 from trivet.cli.output import Output, output_for
-from trivet.cli.progress import lines
+from trivet.cli.progress import log_listener
 from trivet.errors import InputError
 
 DAMAGED = 1
@@ -24,12 +24,12 @@ app = typer.Typer(
     help="Create, list, verify and delete backups.\n\nTo restore one, use `trivet restore`.",
 )
 
-Id = Annotated[str, typer.Argument(metavar="[ID]", help="Backup ID or name.")]
+BackupId = Annotated[str, typer.Argument(metavar="[ID]", help="Backup ID or name.")]
 
 
 @app.command("create")
 def create_backup(
-    env: OnlyEnv,
+    env: DefaultEnv,
     keep: Annotated[str, typer.Option(metavar="NAME", help="Retain it indefinitely under this name.")] = "",
     anywhere: Annotated[
         bool, typer.Option("--anywhere", help="Use the writer's node if no other is eligible.")
@@ -44,16 +44,16 @@ def create_backup(
     """
     environment = Environment.load(env)
     output = output_for(json)
-    backup = environment.backup(keep=keep, anywhere=anywhere, listener=lambda event: _say(output, event))
+    backup = environment.backup(keep=keep, anywhere=anywhere, listener=lambda event: _print_progress(output, event))
     if json:
         output.data(backup.to_dict())
         return
-    _show(output, f"backup {backup.id} of {environment.name}", [backup])
+    _print_backups(output, f"backup {backup.id} of {environment.name}", [backup])
     output.print(f"next: trivet backup verify {env}")
 
 
 @app.command("list")
-def list_backups(env: OnlyEnv, json: Json = False) -> None:
+def list_backups(env: DefaultEnv, json: Json = False) -> None:
     """List the backups and their verification results.
 
     Example: trivet backup list production
@@ -71,7 +71,7 @@ def list_backups(env: OnlyEnv, json: Json = False) -> None:
     ):
         output.print(line)
     if listing.backups:
-        _show(output, f"backups of {environment.label}", listing.backups)
+        _print_backups(output, f"backups of {environment.label}", listing.backups)
     else:
         output.print(f"{environment.label} has no backups yet; next: trivet backup create {env}")
 
@@ -96,7 +96,7 @@ def stop_backup(env: Env, json: Json = False) -> None:
 @app.command("verify")
 def verify(
     env: Env,
-    id: Id = "",
+    id: BackupId = "",
     due: Annotated[
         bool,
         typer.Option("--due", help="Skip if the newest backup was already checked."),
@@ -114,7 +114,7 @@ def verify(
     output = output_for(json)
     if due and id:
         raise InputError("--due selects the backup itself: omit the ID")
-    listener = lines(output, "progress")
+    listener = log_listener(output, "progress")
     result = (
         environment.verify_due_backup(listener=listener) if due else environment.verify_backup(id, listener=listener)
     )
@@ -124,9 +124,11 @@ def verify(
         return
     backup, verification = result
     if json:
-        output.data({"backup": backup.id, **_proof(verification)})
+        output.data({"backup": backup.id, **_verification_to_dict(verification)})
     else:
-        output.print(f"backup {backup.id}: {_verdict(verification)}, restored in {verification.seconds:.0f} s")
+        output.print(
+            f"backup {backup.id}: {_verification_label(verification)}, restored in {verification.seconds:.0f} s"
+        )
         if verification.page:
             output.print(f"  application check: {verification.page}")
         for problem in verification.problems:
@@ -159,40 +161,40 @@ def forget_backups(
         output.print(f"deleted: {', '.join(deleted)}")
 
 
-def _show(output: Output, title: str, found: list[Backup]) -> None:
+def _print_backups(output: Output, title: str, backups: list[Backup]) -> None:
     table = Table("id", "created", "node", "database", "files", "new data", "verified", "name", title=title)
-    for item in found:
+    for item in backups:
         table.add_row(
             item.id,
-            f"{moment(item.began)}, {item.ended - item.began:.0f} s",
+            f"{_format_time(item.began)}, {item.ended - item.began:.0f} s",
             item.node,
             f"{item.database.bytes / MIB:.0f} MiB",
             f"{item.files.number} ({item.files.bytes / MIB:.0f} MiB)",
             f"{(item.database.added + item.files.added) / MIB:.0f} MiB",
-            f"{_verdict(item.proof)}, {item.proof.seconds:.0f} s" if item.proof else "not yet",
+            f"{_verification_label(item.proof)}, {item.proof.seconds:.0f} s" if item.proof else "not yet",
             item.keep,
         )
     output.print(table)
 
 
-def moment(seconds: float) -> str:
+def _format_time(seconds: float) -> str:
     """Format a timestamp in the form that `trivet restore --to` accepts."""
     return time.strftime("%Y-%m-%d %H:%M", time.gmtime(seconds))
 
 
-def _verdict(proof: Verification) -> str:
-    return "good" if proof.good else "damaged"
+def _verification_label(verification: Verification) -> str:
+    return "good" if verification.good else "damaged"
 
 
-def _proof(proof: Verification) -> dict[str, object]:
+def _verification_to_dict(verification: Verification) -> dict[str, object]:
     return {
-        "good": proof.good,
-        "seconds": proof.seconds,
-        "problems": list(proof.problems),
-        "page": proof.page,
-        "at": proof.at,
+        "good": verification.good,
+        "seconds": verification.seconds,
+        "problems": list(verification.problems),
+        "page": verification.page,
+        "at": verification.at,
     }
 
 
-def _say(output: Output, event: Event) -> None:
+def _print_progress(output: Output, event: Event) -> None:
     output.event("progress", node=event["node"], text=f"{event['node']}: {event['text']}")

@@ -20,9 +20,9 @@ from trivet.api import (
 )
 from trivet.cli.arguments import Json
 from trivet.cli.output import Output, output_for
-from trivet.cli.project import shown
+from trivet.cli.project import format_project
 from trivet.errors import InputError
-from trivet.text import visible
+from trivet.text import escape_controls
 
 
 def build(
@@ -72,12 +72,12 @@ def build(
         if json:
             output.data(checked.to_dict())
         else:
-            output.print(shown(checked))
+            output.print(format_project(checked))
         raise typer.Exit(2)
     settings = BuildSettings(
         project=project,
-        variables=_variables(variable or []),
-        secrets=_secrets(secret or []),
+        variables=_parse_variables(variable or []),
+        secrets=_read_secrets(secret or []),
         network=network,
         rebuild=rebuild,
     )
@@ -89,19 +89,19 @@ def build(
         tree_of_directory(directory),
         application=application,
         settings=settings,
-        output=lambda line: _tell(output, line),
+        output=lambda line: _print_log_line(output, line),
     )
-    _show(output, release)
+    _print_release(output, release)
 
 
-def _tell(output: Output, line: str) -> None:
+def _print_log_line(output: Output, line: str) -> None:
     if output.json:
         output.event("log", text=line)
     else:
-        typer.echo(visible(line), err=True)
+        typer.echo(escape_controls(line), err=True)
 
 
-def _show(output: Output, release: Release) -> None:
+def _print_release(output: Output, release: Release) -> None:
     if output.json:
         output.data({**release.manifest, "directory": str(release.directory)})
         return
@@ -109,9 +109,9 @@ def _show(output: Output, release: Release) -> None:
     output.print(f"release {release.name}: {files} files, archive of {size} bytes in {release.directory}")
 
 
-def _variables(given: list[str]) -> dict[str, str]:
+def _parse_variables(assignments: list[str]) -> dict[str, str]:
     variables = {}
-    for text in given:
+    for text in assignments:
         name, equals, value = text.partition("=")
         if not equals or not name:
             raise InputError(f"--variable {text}: must be NAME=VALUE")
@@ -119,7 +119,7 @@ def _variables(given: list[str]) -> dict[str, str]:
     return variables
 
 
-def _secrets(names: list[str]) -> dict[str, str]:
+def _read_secrets(names: list[str]) -> dict[str, str]:
     missing = [name for name in names if name.removeprefix("env:") not in os.environ]
     if missing:
         raise InputError(f"--secret {missing[0]}: the environment variable is not set")

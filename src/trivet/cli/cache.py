@@ -11,17 +11,17 @@ from rich.table import Table
 
 from trivet.api import Environment
 from trivet.api.types import NodeCache
-from trivet.cli.arguments import Env, Json, OnlyEnv
+from trivet.cli.arguments import DefaultEnv, Env, Json
 from trivet.cli.output import output_for
 
 FAILED = 1
-TOLD_TAGS = 40
+MAX_SHOWN_TAGS = 40
 
 app = typer.Typer(no_args_is_help=True, help="Inspect and purge the page cache.")
 
 
 @app.command("status")
-def status(env: OnlyEnv, json: Json = False) -> None:
+def status(env: DefaultEnv, json: Json = False) -> None:
     """Show cache hits and memory use per node and edge.
 
     Counts are since the cache started. Passes are uncacheable requests. Raise cache_memory_mib if many objects are
@@ -37,7 +37,7 @@ def status(env: OnlyEnv, json: Json = False) -> None:
     else:
         table = Table("node", "hit rate", "hits", "misses", "passes", "objects", "MiB", "evicted", "purges", box=None)
         for item in caches:
-            table.add_row(item.node, *([] if item.error else _figures(item)))
+            table.add_row(item.node, *([] if item.error else _statistics_cells(item)))
         output.print(table)
         for item in inactive:
             output.print(
@@ -47,7 +47,7 @@ def status(env: OnlyEnv, json: Json = False) -> None:
         raise typer.Exit(FAILED)
 
 
-def _figures(item: NodeCache) -> list[str]:
+def _statistics_cells(item: NodeCache) -> list[str]:
     rate = f"{item.hits / lookups:.1%}" if (lookups := item.hits + item.misses) else "-"
     memory = f"{item.used_mib}/{item.memory_mib}"
     return [*map(str, (rate, item.hits, item.misses, item.passes, item.objects, memory, item.evicted, item.purges))]
@@ -103,6 +103,6 @@ def why(
         cached_at = "just now" if page.fetched else f"{datetime.fromtimestamp(copy.made, UTC):%Y-%m-%d %H:%M:%S} UTC"
         output.print(f"{copy.node}: cached {cached_at}, expires in {timedelta(seconds=round(copy.left_seconds))}")
     if page.kept:
-        more = f" and {len(page.tags) - TOLD_TAGS} more (--json)" if len(page.tags) > TOLD_TAGS else ""
-        tags = f", or the tags {' '.join(page.tags[:TOLD_TAGS])}{more}" if page.tags else ""
+        more = f" and {len(page.tags) - MAX_SHOWN_TAGS} more (--json)" if len(page.tags) > MAX_SHOWN_TAGS else ""
+        tags = f", or the tags {' '.join(page.tags[:MAX_SHOWN_TAGS])}{more}" if page.tags else ""
         output.print(f"purged by: a deploy, its URL{tags}")

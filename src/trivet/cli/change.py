@@ -13,29 +13,29 @@ import typer
 from rich.table import Table
 
 from trivet.api import Environment
-from trivet.api._cli import refuse
+from trivet.api._cli import raise_if_refused
 from trivet.api.types import Change, ChangeKind, Plan, Refusal, RotationReport, Rotations, StopRequest
-from trivet.cli.arguments import Json, OnlyEnv, Yes
+from trivet.cli.arguments import DefaultEnv, Json, Yes
 from trivet.cli.output import Output, output_for
-from trivet.cli.probe import NO_PROBE, ProbeContract, ProbeOptions, ProbeRate, beside_probe
-from trivet.cli.progress import tell
+from trivet.cli.probe import NO_PROBE, ProbeOptions, ProbeRate, ProbeWorkload, run_with_probe
+from trivet.cli.progress import print_event
 from trivet.errors import InputError
 from trivet.model.labels import label
-from trivet.signals import end_signals
+from trivet.signals import termination_signals
 
 PlanOnly = Annotated[bool, typer.Option("--plan", help="Only show the plan.")]
-Nodes = Annotated[list[str] | None, typer.Option("--node", metavar="NAME", help="Only this node. Repeatable.")]
+NodeNames = Annotated[list[str] | None, typer.Option("--node", metavar="NAME", help="Only this node. Repeatable.")]
 
 REFUSED = 2
 
 
 def upscale(
-    env: OnlyEnv,
+    env: DefaultEnv,
     size: Annotated[str, typer.Option(help="Total CPUs: 6, 12, 24, 48 or 96.")],
     plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
-    contract: ProbeContract = None,
+    contract: ProbeWorkload = None,
     json: Json = False,
 ) -> None:
     """Resize the nodes one at a time, without downtime.
@@ -51,18 +51,18 @@ def upscale(
     probe_options = ProbeOptions(probe, contract)
     with environment.rotations() as rotations:
         change = Change.resize(environment.description, size)
-        make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
+        confirm_and_run(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
 
 
 def restart(
-    env: OnlyEnv,
-    node: Nodes = None,
+    env: DefaultEnv,
+    node: NodeNames = None,
     every: Annotated[bool, typer.Option("--all", help="Restart all nodes.")] = False,
     reboot: Annotated[bool, typer.Option("--reboot", help="Also reboot the machines.")] = False,
     plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
-    contract: ProbeContract = None,
+    contract: ProbeWorkload = None,
     json: Json = False,
 ) -> None:
     """Restart services one node at a time, without downtime.
@@ -79,16 +79,16 @@ def restart(
         if not names:
             raise InputError(f"no node of {environment.name} has a pending restart", f"trivet node restart {env} --all")
         change = Change(ChangeKind.RESTART, names, reboot=reboot)
-        make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
+        confirm_and_run(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
 
 
 def patch(
-    env: OnlyEnv,
-    node: Nodes = None,
+    env: DefaultEnv,
+    node: NodeNames = None,
     plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
-    contract: ProbeContract = None,
+    contract: ProbeWorkload = None,
     json: Json = False,
 ) -> None:
     """Update the packages one node at a time, without downtime.
@@ -102,16 +102,16 @@ def patch(
     probe_options = ProbeOptions(probe, contract)
     with environment.rotations() as rotations:
         change = Change(ChangeKind.PATCH, names)
-        make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
+        confirm_and_run(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
 
 
 def upgrade(
-    env: OnlyEnv,
+    env: DefaultEnv,
     release: Annotated[str, typer.Option(help="Target Debian release: trixie.")],
     plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
-    contract: ProbeContract = None,
+    contract: ProbeWorkload = None,
     json: Json = False,
 ) -> None:
     """Upgrade Debian one node at a time, without downtime.
@@ -128,16 +128,16 @@ def upgrade(
         if not names:
             raise InputError(f"every node of {environment.name} already runs Debian {release}", f"trivet status {env}")
         change = Change(ChangeKind.UPGRADE, names, release=release)
-        make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
+        confirm_and_run(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
 
 
 def replace(
-    env: OnlyEnv,
+    env: DefaultEnv,
     node: Annotated[str, typer.Option("--node", metavar="NAME", help="Node to replace.")],
     plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
-    contract: ProbeContract = None,
+    contract: ProbeWorkload = None,
     json: Json = False,
 ) -> None:
     """Replace a node's machine, whether or not it still runs.
@@ -151,10 +151,10 @@ def replace(
     probe_options = ProbeOptions(probe, contract)
     with environment.rotations() as rotations:
         change = Change(ChangeKind.REPLACE, (node,))
-        make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
+        confirm_and_run(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
 
 
-def make(
+def confirm_and_run(
     environment: Environment,
     rotations: Rotations,
     change: Change,
@@ -175,14 +175,14 @@ def make(
         show_plan(output, rollout_plan)
     if plan:
         raise typer.Exit(REFUSED if rollout_plan.refusals else 0)
-    refuse(rollout_plan)
+    raise_if_refused(rollout_plan)
     if not yes:
-        typer.confirm(probe.question(environment, "Proceed?"), abort=True)
-    with stoppable(output) as stop:
-        run(environment, output, rotations, lambda bound: bound.apply(change, rollout_plan), stop, probe)
+        typer.confirm(probe.with_order_warning(environment, "Proceed?"), abort=True)
+    with stop_on_signals(output) as stop:
+        run_rollout(environment, output, rotations, lambda bound: bound.apply(change, rollout_plan), stop, probe)
 
 
-def run(
+def run_rollout(
     environment: Environment,
     output: Output,
     rotations: Rotations,
@@ -191,18 +191,18 @@ def run(
     probe: ProbeOptions = NO_PROBE,
 ) -> None:
     """Run a rollout action, with the probe if requested, and print the step times."""
-    beside_probe(
+    run_with_probe(
         environment,
         output,
         probe,
         lambda listener: work(rotations.bound(listener, stop)),
-        listener=lambda event: tell(output, event),
+        listener=lambda event: print_event(output, event),
         show=show_times,
     )
 
 
 @contextmanager
-def stoppable(output: Output, *, after_step: bool = False) -> Iterator[StopRequest]:
+def stop_on_signals(output: Output, *, after_step: bool = False) -> Iterator[StopRequest]:
     """Turn SIGINT, SIGTERM and SIGHUP into a stop request.
 
     The first signal stops at the next safe point, the second after the current step, and the third immediately.
@@ -225,7 +225,9 @@ def stoppable(output: Output, *, after_step: bool = False) -> Iterator[StopReque
         stop.by = stop.by or name
         output.event("stopping", text=text)
 
-    previous_handlers = {number: signal.signal(number, handle_signal) for number in (signal.SIGINT, *end_signals())}
+    previous_handlers = {
+        number: signal.signal(number, handle_signal) for number in (signal.SIGINT, *termination_signals())
+    }
     try:
         yield stop
     finally:
@@ -237,14 +239,14 @@ def show_plan(output: Output, plan: Plan) -> None:
     if output.json:
         output.data(plan.to_dict())
         return
-    output.print(f"{plan.environment}: {plan.change.purpose}, one node at a time{_about(plan.seconds)}:")
+    output.print(f"{plan.environment}: {plan.change.purpose}, one node at a time{_format_estimate(plan.seconds)}:")
     for number, node in enumerate(plan.nodes, 1):
-        output.print(f"  {number}. {node.name} ({node.reason}){_about(plan.node_seconds)}")
+        output.print(f"  {number}. {node.name} ({node.reason}){_format_estimate(plan.node_seconds)}")
         for action in node.actions:
             output.print(f"       {action}")
     output.print("each node:")
     for step in plan.steps:
-        output.print(f"  {label(step):<16} {plan.what_happens(step)}{_about(plan.expected.get(step.value))}")
+        output.print(f"  {label(step):<16} {plan.what_happens(step)}{_format_estimate(plan.expected.get(step.value))}")
     for warning in plan.warnings:
         output.print(f"note: {warning}")
     show_refusals(output, plan.refusals)
@@ -257,7 +259,7 @@ def show_refusals(output: Output, refusals: tuple[Refusal, ...]) -> None:
             output.print(f"  next: {refusal.next_command}")
 
 
-def _about(seconds: float | None) -> str:
+def _format_estimate(seconds: float | None) -> str:
     return "" if seconds is None else f", about {seconds:.0f} s"
 
 

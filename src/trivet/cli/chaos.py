@@ -17,21 +17,21 @@ from rich.text import Text
 from trivet.api import Environment, chaos_scenarios, run_chaos
 from trivet.api._cli import (
     COLUMNS,
+    FaultReverted,
     Injecting,
     ManualRepair,
-    RowMade,
     Scenario,
-    ScenarioBegan,
+    ScenarioFinished,
     ScenarioResult,
-    SuiteNoted,
-    Undone,
+    ScenarioStarted,
+    SuiteMessage,
     cells,
-    lab_of,
+    require_lab,
 )
 from trivet.api.types import Event
 from trivet.cli.arguments import Json, Yes
 from trivet.cli.output import Output, output_for
-from trivet.cli.probe import ProbeContract
+from trivet.cli.probe import ProbeWorkload
 from trivet.errors import ChaosStopped, InputError
 
 FAILED = 1
@@ -45,7 +45,7 @@ def chaos(
     ] = None,
     show: Annotated[bool, typer.Option("--list", help="Only list the scenarios.")] = False,
     rate: Annotated[float, typer.Option(help="Probe requests per second.", min=1)] = 50.0,
-    contract: ProbeContract = None,
+    contract: ProbeWorkload = None,
     output_file: Annotated[
         Path | None,
         typer.Option(
@@ -66,7 +66,7 @@ def chaos(
     output = output_for(json)
     selected = chaos_scenarios(scenarios or ())
     environment = Environment.load(lab).description
-    lab_of(environment)
+    require_lab(environment)
     if show:
         show_scenarios(output, selected)
         return
@@ -75,25 +75,25 @@ def chaos(
             raise InputError("--json disables prompts: add --yes, or --list to preview")
         show_scenarios(output, selected)
         typer.confirm(f"Inject these faults into the lab {lab}?", abort=True)
-    with stoppable(lab):
+    with _stop_on_signals(lab):
         report = run_chaos(
             environment,
             selected,
             rate=rate,
             contract=contract,
             output=output_file,
-            listener=lambda event: tell(output, event),
+            listener=lambda event: print_event(output, event),
         )
     if json:
         output.event("table", json=str(report.json), markdown=str(report.markdown))
     else:
-        output.print(table_of(report.rows))
+        output.print(results_table(report.rows))
         output.print(f"results: {report.json}  {report.markdown}")
     raise typer.Exit(0 if report.ok else FAILED)
 
 
 @contextmanager
-def stoppable(lab: str) -> Iterator[None]:
+def _stop_on_signals(lab: str) -> Iterator[None]:
     """Turn SIGINT and SIGTERM into ChaosStopped, which is raised after the fault has been reverted."""
 
     def interrupt(_number: int, _frame: FrameType | None) -> None:
@@ -128,35 +128,35 @@ def show_scenarios(output: Output, scenarios: Sequence[Scenario]) -> None:
     output.print(table)
 
 
-def tell(output: Output, event: Event) -> None:
+def print_event(output: Output, event: Event) -> None:
     if output.json:
         values = event.to_dict()
         output.event(values.pop("event"), **values)
     else:
-        output.event(event.kind, text=event_line(event))
+        output.event(event.kind, text=format_event(event))
 
 
-def event_line(event: Event) -> str:
+def format_event(event: Event) -> str:
     match event:
-        case RowMade():
-            return f"  {summary(event.row)}"
-        case ScenarioBegan():
+        case ScenarioFinished():
+            return f"  {format_result(event.row)}"
+        case ScenarioStarted():
             return f"{event.place} {event.scenario}: {event.sentence}"
         case Injecting():
             return f"  injecting the fault on {', '.join(event.struck)}"
-        case Undone():
+        case FaultReverted():
             return f"  reverted after {event.seconds:.1f} s; waiting for the lab to become healthy"
-        case ManualRepair() | SuiteNoted():
+        case ManualRepair() | SuiteMessage():
             return f"  {event.text}"
     return event.kind
 
 
-def summary(row: ScenarioResult) -> str:
+def format_result(row: ScenarioResult) -> str:
     values = dict(zip(COLUMNS, cells(row), strict=True))
     return "; ".join(f"{name} {values[name]}" for name in COLUMNS[1:])
 
 
-def table_of(rows: Sequence[ScenarioResult]) -> Table:
+def results_table(rows: Sequence[ScenarioResult]) -> Table:
     """Return the results with the columns of the Markdown table. Missed goals are red."""
     executed = [row for row in rows if not row.skipped]
     title = f"{sum(row.ok for row in executed)} of {len(executed)} met their goal"

@@ -13,16 +13,16 @@ from rich.text import Text
 
 from trivet.api import Environment
 from trivet.api.types import Cleaned, StaleFlag, StaleFlags
-from trivet.cli.arguments import Json, OnlyEnv, Yes
+from trivet.cli.arguments import DefaultEnv, Json, Yes
 from trivet.cli.output import Output, output_for
 from trivet.errors import InputError, TrivetError
 from trivet.model.labels import label
 
-LEFT_EXIT_CODE = 1
+FLAGS_REMAIN = 1
 
 
 def clean(
-    env: OnlyEnv,
+    env: DefaultEnv,
     plan: Annotated[bool, typer.Option("--plan", help="Only list the flags.")] = False,
     yes: Yes = False,
     owner: Annotated[str | None, typer.Option(help="Only this owner's flags.")] = None,
@@ -41,12 +41,12 @@ def clean(
     if json and not (yes or plan):
         raise InputError("--json disables prompts: add --yes, or --plan to preview")
     stale = environment.left_behind(owner=owner, expired=expired)
-    show(output, stale)
+    show_flags(output, stale)
     if plan:
-        _end(stale.silent, LEFT_EXIT_CODE if stale.flags else 0)
+        _exit(stale.silent, FLAGS_REMAIN if stale.flags else 0)
     environment.check_clean(stale, force=force)
     if not stale.flags:
-        _end(stale.silent, 0)
+        _exit(stale.silent, 0)
     if not yes:
         typer.confirm("Remove these flags?", abort=True)
     cleaned = environment.clean(stale, force=force)
@@ -57,27 +57,29 @@ def clean(
         )
 
 
-def _end(silent: dict[str, str], code: int) -> None:
+def _exit(unreachable: dict[str, str], code: int) -> None:
     """Exit with the code, or fail if a node was unreachable, because the list of flags is then incomplete."""
-    if silent:
-        raise TrivetError("cannot read the flags: " + "; ".join(f"{name}: {reason}" for name, reason in silent.items()))
+    if unreachable:
+        raise TrivetError(
+            "cannot read the flags: " + "; ".join(f"{name}: {reason}" for name, reason in unreachable.items())
+        )
     raise typer.Exit(code)
 
 
-def show(output: Output, left: StaleFlags) -> None:
+def show_flags(output: Output, stale: StaleFlags) -> None:
     if output.json:
-        output.event("left behind", **left.to_dict())
+        output.event("left behind", **stale.to_dict())
         return
-    if left.flags:
-        output.print(_table(f"{left.environment}: flags on the nodes", left.flags))
-    elif not left.silent:
-        output.print(f"{left.environment}: no stale flags")
-    if left.lease:
-        lease = left.lease
+    if stale.flags:
+        output.print(_flags_table(f"{stale.environment}: flags on the nodes", stale.flags))
+    elif not stale.silent:
+        output.print(f"{stale.environment}: no stale flags")
+    if stale.lease:
+        lease = stale.lease
         output.print(Text(f"lease: {lease['owner']} since {lease['since_text']} for: {lease['purpose']}"))
-    for journal in left.interrupted:
+    for journal in stale.interrupted:
         output.print(Text(f"journal: {journal['id']} of {journal['owner']} is {label(journal['state'])}"))
-    for name, reason in left.silent.items():
+    for name, reason in stale.silent.items():
         output.print(Text(f"cannot read the flags: {name}: {reason}", style="bold red"))
 
 
@@ -91,13 +93,13 @@ def show_cleaned(output: Output, cleaned: Cleaned) -> None:
         ("still set", cleaned.left),
     ):
         for flag in flags:
-            until = f" at {_moment(flag.expires)} UTC" if flag.ending else ""
+            until = f" at {_format_time(flag.expires)} UTC" if flag.ending else ""
             output.print(
                 Text(f"{outcome}{until}: {flag.node or 'cluster'}: {flag.kind} {flag.subject} of {flag.owner}")
             )
 
 
-def _table(title: str, flags: Iterable[StaleFlag]) -> Table:
+def _flags_table(title: str, flags: Iterable[StaleFlag]) -> Table:
     table = Table("node", title=f"{title} (times in UTC)")
     for column in ("flag", "owner"):
         # Never truncate the owner: it is the value for --owner.
@@ -105,12 +107,19 @@ def _table(title: str, flags: Iterable[StaleFlag]) -> Table:
     for column in ("since", "expires", "in use"):
         table.add_column(column)
     for flag in flags:
-        expires = _moment(flag.expires) + (" (expired)" if flag.expired else "")
+        expires = _format_time(flag.expires) + (" (expired)" if flag.expired else "")
         in_use = "ends automatically" if flag.ending else "yes: lease" if flag.leased else "no"
-        cells = (flag.node or "cluster", f"{flag.kind}: {flag.what}", flag.owner, _moment(flag.since), expires, in_use)
+        cells = (
+            flag.node or "cluster",
+            f"{flag.kind}: {flag.what}",
+            flag.owner,
+            _format_time(flag.since),
+            expires,
+            in_use,
+        )
         table.add_row(*(Text(cell) for cell in cells))
     return table
 
 
-def _moment(seconds: float | None) -> str:
+def _format_time(seconds: float | None) -> str:
     return "unknown" if seconds is None else time.strftime("%m-%d %H:%M:%S", time.gmtime(seconds))

@@ -12,13 +12,13 @@ import typer
 from rich.text import Text
 
 from trivet.api import Environment, PlaybookEvent
-from trivet.cli.arguments import Json, OnlyEnv
+from trivet.cli.arguments import DefaultEnv, Json
 from trivet.cli.output import Output, output_for
 from trivet.errors import InputError
 
 
 def converge(
-    env: OnlyEnv,
+    env: DefaultEnv,
     limit: Annotated[
         list[str] | None,
         typer.Option("--limit", metavar="NODE", help="Only this node. Repeatable."),

@@ -10,9 +10,9 @@ import typer
 from rich.table import Table
 
 from trivet.api import Environment
-from trivet.cli.arguments import Inner, Json, OnlyInner
+from trivet.cli.arguments import DefaultEnvOrBranch, EnvOrBranch, Json
 from trivet.cli.output import output_for
-from trivet.user_input import duration
+from trivet.user_input import parse_duration
 
 FAILED = 1
 
@@ -20,7 +20,7 @@ app = typer.Typer(no_args_is_help=True, help="List, run, pause and resume the ap
 
 
 @app.command("list")
-def list_crons(env: OnlyInner, json: Json = False) -> None:
+def list_crons(env: DefaultEnvOrBranch, json: Json = False) -> None:
     """List the crons, their next run and the node that runs them.
 
     Example: trivet cron list production
@@ -33,20 +33,20 @@ def list_crons(env: OnlyInner, json: Json = False) -> None:
         return
     table = Table("cron", "next", "command", title=f"crons of {environment.name}")
     for item in status["crons"]:
-        table.add_row(item["name"], _moment(item["next"]), item["command"])
+        table.add_row(item["name"], _format_time(item["next"]), item["command"])
     output.print(table)
     output.print(
         f"run by {status['node'] or 'no node yet'}" + (f"; paused by {status['paused']}" if status["paused"] else "")
     )
 
 
-def _moment(at: float | None) -> str:
+def _format_time(at: float | None) -> str:
     return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(at)) if at else "in more than a week"
 
 
 @app.command("run")
 def run(
-    env: Inner,
+    env: EnvOrBranch,
     name: Annotated[str, typer.Argument(metavar="CRON", help="Cron name.")],
     json: Json = False,
 ) -> None:
@@ -71,7 +71,7 @@ def run(
 
 @app.command("pause")
 def pause(
-    env: OnlyInner,
+    env: DefaultEnvOrBranch,
     length: Annotated[str, typer.Option("--for", help="Duration: 30m, 2h, 1w.")] = "1d",
     stop: Annotated[bool, typer.Option("--stop", help="Also stop running crons and their consumers.")] = False,
     json: Json = False,
@@ -82,17 +82,17 @@ def pause(
 
     Example: trivet cron pause production --for 2h
     """
-    output, seconds = output_for(json), duration(length)
+    output, seconds = output_for(json), parse_duration(length)
     result = Environment.locate(env).crons.pause(seconds, stop=stop)
     if json:
         output.data(result)
         return
-    output.print(f"crons are paused until {_moment(result['until'])}")
+    output.print(f"crons are paused until {_format_time(result['until'])}")
     output.print(f"stopped runs: {len(result['stopped'])}" if stop else "runs in progress continue; --stop ends them")
 
 
 @app.command("resume")
-def resume(env: OnlyInner, json: Json = False) -> None:
+def resume(env: DefaultEnvOrBranch, json: Json = False) -> None:
     """Resume the crons.
 
     Each cron that was due in the last day of the pause runs once, within a minute.

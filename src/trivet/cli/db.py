@@ -15,13 +15,13 @@ from trivet.api import Database, Environment
 from trivet.api._cli import describe_removed, is_production
 from trivet.api.types import Event, Transferred
 from trivet.cli.app_access import ApplicationName, NodeName
-from trivet.cli.arguments import Inner, Json, Yes
+from trivet.cli.arguments import EnvOrBranch, Json, Yes
 from trivet.cli.output import Output, output_for
-from trivet.cli.progress import event_line
+from trivet.cli.progress import format_event
 from trivet.errors import InputError
 
 MIB = 1024 * 1024
-TOLD_EVERY_SECONDS = 5.0
+PROGRESS_INTERVAL_SECONDS = 5.0
 
 app = typer.Typer(no_args_is_help=True, help="Query, dump and load the application's database.")
 
@@ -30,7 +30,7 @@ Relationship = Annotated[str, typer.Option("--relationship", "-r", metavar="NAME
 
 @app.command("sql")
 def sql(
-    env: Inner,
+    env: EnvOrBranch,
     query: Annotated[str, typer.Argument(metavar="[QUERY]", help="Default: read standard input.")] = "",
     relationship: Relationship = "database",
     node: NodeName = "",
@@ -46,7 +46,7 @@ def sql(
 
 @app.command("dump")
 def dump(
-    env: Inner,
+    env: EnvOrBranch,
     file: Annotated[
         Path | None,
         typer.Option("--file", "-f", metavar="FILE", help="Output file; `-` is stdout, *.gz is compressed."),
@@ -92,7 +92,7 @@ def dump(
 
 @app.command("load")
 def load(
-    env: Inner,
+    env: EnvOrBranch,
     file: Annotated[Path, typer.Argument(metavar="[FILE]", help="SQL, gzip or zstd file; `-` is stdin.")] = Path("-"),
     replace: Annotated[bool, typer.Option("--replace", help="Also drop tables that are not in the dump.")] = False,
     partial: Annotated[bool, typer.Option("--partial", help="Accept a truncated dump.")] = False,
@@ -156,7 +156,7 @@ def _require_prompt(environment: Environment, action: str, *, can_ask: bool) -> 
 
 @app.command("previous")
 def previous(
-    env: Inner,
+    env: EnvOrBranch,
     restore: Annotated[bool, typer.Option("--restore", help="Swap them back in.")] = False,
     remove: Annotated[bool, typer.Option("--remove", help="Drop them.")] = False,
     relationship: Relationship = "database",
@@ -208,9 +208,9 @@ class _Progress:
 
     def __call__(self, event: Event) -> None:
         if not isinstance(event, Transferred):
-            self._output.event("progress", text=event_line(event))
+            self._output.event("progress", text=format_event(event))
             return
         self.count = event.count
-        if event.step in self._units and time.monotonic() - self._printed_at > TOLD_EVERY_SECONDS:
+        if event.step in self._units and time.monotonic() - self._printed_at > PROGRESS_INTERVAL_SECONDS:
             self._printed_at = time.monotonic()
             self._output.event("progress", text=f"{event.count // MIB} {self._units[event.step]}")

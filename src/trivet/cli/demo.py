@@ -12,24 +12,24 @@ from typing import Annotated
 import typer
 
 from trivet.api import Environment, load_environment
-from trivet.changes.report.summary import customers
+from trivet.changes.report.summary import summarize_probe
 from trivet.cli import demo_integration, demo_project
 from trivet.cli.arguments import Json
 from trivet.cli.converge import converge_environment
-from trivet.cli.demo_steps import bearable_rate, deploy_shop, resize, wait_healthy
+from trivet.cli.demo_steps import deploy_shop, find_sustainable_rate, resize, wait_healthy
 from trivet.cli.main import report_errors
 from trivet.cli.output import output_for
 from trivet.containers.machine import CACHE_DIRECTORY
 from trivet.errors import InputError
 from trivet.machines.lab import Lab
-from trivet.operations.demo_project import shop_for
+from trivet.operations.demo_project import copy_demo_shop
 from trivet.paths import inventories_directory
 from trivet.results import ResultKind
-from trivet.results import leave as leave_result
+from trivet.results import save_results as leave_result
 
 RATE = 35.0
 FAILED = 1
-BEGAN_VARIABLE = "TRIVET_DEMO_BEGAN"
+START_TIME_VARIABLE = "TRIVET_DEMO_BEGAN"
 """Start time of bin/demo in epoch seconds. The script sets up the Python environment before it runs this module."""
 
 app = typer.Typer(pretty_exceptions_enable=False, add_completion=False)
@@ -73,13 +73,13 @@ def demo(
             0 if demo_project.run(name, project, output, release=release, size=size, rate=rate) else FAILED
         )
     warm = CACHE_DIRECTORY.exists()
-    started = float(os.environ.get(BEGAN_VARIABLE) or time.time())
+    started = float(os.environ.get(START_TIME_VARIABLE) or time.time())
     with output.task("lab") as progress:
         Lab(name).down(progress)
         if down:
             return
     if integration:
-        raise typer.Exit(0 if demo_integration.tell(name, rate, output).ok else FAILED)
+        raise typer.Exit(0 if demo_integration.run(name, rate, output).ok else FAILED)
     with output.task("lab") as progress:
         like = load_environment(str(inventories_directory() / "production"))
         release = Lab(name).up(like, release=release, progress=progress).release
@@ -89,13 +89,13 @@ def demo(
     # Reload to get the secrets that the first converge generated.
     environment = load_environment(name)
     wait_healthy(environment, output)
-    rate = bearable_rate(environment, rate, output)
+    rate = find_sustainable_rate(environment, rate, output)
     wait_healthy(environment, output, show=False)
     converged = time.time()
     report = resize(environment, size, output, rate)
     upscaled = time.time()
     with tempfile.TemporaryDirectory() as directory:
-        deployed = deploy_shop(environment, shop_for(release, Path(directory) / "shop"), output, rate)
+        deployed = deploy_shop(environment, copy_demo_shop(release, Path(directory) / "shop"), output, rate)
     timings = {
         "seconds": round(time.time() - started),
         "lab_seconds": round(lab_created - started),
@@ -106,7 +106,7 @@ def demo(
         "deploy_failed": deployed.total.failures,
         "warm": warm,
     }
-    leave_result(ResultKind.DEMO, {**timings, **customers(report)})
+    leave_result(ResultKind.DEMO, {**timings, **summarize_probe(report)})
     if not json:
         output.print("shop: " + "  ".join(Lab(name).status().urls))
         output.print(f"status: bin/trivet status {name}    remove it: bin/demo --down")

@@ -14,7 +14,7 @@ from rich.text import Text
 from trivet import api
 from trivet.api import load_environment
 from trivet.cli.converge import converge_environment
-from trivet.cli.demo_steps import bearable_rate, deploy_shop, resize, wait_healthy
+from trivet.cli.demo_steps import deploy_shop, find_sustainable_rate, resize, wait_healthy
 from trivet.cli.deploy import deploy
 from trivet.cli.output import Output
 from trivet.machines.lab import Lab
@@ -56,7 +56,7 @@ def run(name: str, project: Path, output: Output, *, release: str | None, size: 
         with output.task("sample products"):
             add_sample_products(environment)
         wait_healthy(environment, output)
-        rate = bearable_rate(environment, rate, output, TRIAL_P95_MS)
+        rate = find_sustainable_rate(environment, rate, output, TRIAL_P95_MS)
         wait_healthy(environment, output, show=False)
         resized = resize(environment, size, output, rate)
         redeployed = deploy_shop(load_environment(name), project, output, rate)

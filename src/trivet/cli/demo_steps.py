@@ -11,23 +11,23 @@ from pathlib import Path
 from trivet.changes.deploy import Deploys, Source
 from trivet.changes.rollout.change import Change
 from trivet.changes.rollout.rotations import Rotations
-from trivet.cli.change import show_times, stoppable
+from trivet.cli.change import show_times, stop_on_signals
 from trivet.cli.deploy import show_times as show_deploy_times
 from trivet.cli.output import Output
-from trivet.cli.probe import live_progress, show_figures
-from trivet.cli.progress import tell
-from trivet.cli.status import shown
+from trivet.cli.probe import live_progress, show_probe_result
+from trivet.cli.progress import print_event
+from trivet.cli.status import format_health
 from trivet.errors import ChangeHalted
 from trivet.model import Environment
 from trivet.node.health.findings import State
 from trivet.operations import probe
-from trivet.operations.deploy import PATIENCE_SECONDS, ready
-from trivet.operations.load_test import at_entrances, measured
+from trivet.operations.deploy import DEPLOY_TIMEOUT_SECONDS, build_and_plan
+from trivet.operations.load_test import measured, probe_settings_for
 from trivet.operations.status import watch
 from trivet.probe import ProbeReport
 
-HEALTHY_SECONDS = 300
-TRIALS = (1.0, 1.0, 0.5, 0.25, 0.125)
+HEALTH_TIMEOUT_SECONDS = 300
+TRIAL_FRACTIONS = (1.0, 1.0, 0.5, 0.25, 0.125)
 """The fraction of the requested rate for each trial."""
 TRIAL_SECONDS, TRIAL_P95_MS = 9.0, 500.0
 
@@ -35,16 +35,16 @@ TRIAL_SECONDS, TRIAL_P95_MS = 9.0, 500.0
 def resize(environment: Environment, size: str, output: Output, rate: float) -> ProbeReport:
     """Resize the nodes under load, and return the probe's report."""
     change = Change.resize(environment, size)
-    with stoppable(output) as stop:
+    with stop_on_signals(output) as stop:
         report, rollout = measured(
             environment,
             rate,
             lambda listener: Rotations(environment, listener, stop).apply(change),
-            listener=lambda event: tell(output, event),
-            partial=lambda partial_report: show_figures(output, partial_report),
+            listener=lambda event: print_event(output, event),
+            partial=lambda partial_report: show_probe_result(output, partial_report),
         )
     show_times(output, rollout)
-    show_figures(output, report)
+    show_probe_result(output, report)
     return report
 
 
@@ -52,49 +52,51 @@ def deploy_shop(environment: Environment, project: Path, output: Output, rate: f
     """Deploy a project under the probe, and return the probe's report."""
     with (
         Deploys(environment) as deploys,
-        ready(
+        build_and_plan(
             environment, deploys, Source.named(str(project)), lambda line: output.event("log", text=line)
         ) as prepared,
-        stoppable(output, after_step=True) as stop,
+        stop_on_signals(output, after_step=True) as stop,
     ):
         report, deployed = measured(
             environment,
             rate,
             lambda listener: deploys.bound(listener, stop).apply(prepared.plan, prepared.composed, prepared.release),
-            patience=PATIENCE_SECONDS,
-            listener=lambda event: tell(output, event),
-            partial=lambda partial_report: show_figures(output, partial_report),
+            patience=DEPLOY_TIMEOUT_SECONDS,
+            listener=lambda event: print_event(output, event),
+            partial=lambda partial_report: show_probe_result(output, partial_report),
         )
     show_deploy_times(output, deployed)
-    show_figures(output, report)
+    show_probe_result(output, report)
     return report
 
 
-def bearable_rate(environment: Environment, rate: float, output: Output, p95_ms: float = TRIAL_P95_MS) -> float:
+def find_sustainable_rate(environment: Environment, rate: float, output: Output, p95_ms: float = TRIAL_P95_MS) -> float:
     """Return a rate that the shop can sustain, or raise ChangeHalted.
 
     The first trial is repeated in case the caches were cold. Each further trial halves the rate.
     """
-    for number, share in enumerate(TRIALS):
+    for number, share in enumerate(TRIAL_FRACTIONS):
         if share < 1:
             busy = f"this machine is busy (load {os.getloadavg()[0]:.0f} on {os.cpu_count()} cores)"
             output.event("waiting", text=f"{busy}: trying {rate * share:.1f} requests/s")
-        report, is_complete = probe.run(at_entrances(environment, rate * share, TRIAL_SECONDS), live_progress(output))
+        report, is_complete = probe.run(
+            probe_settings_for(environment, rate * share, TRIAL_SECONDS), live_progress(output)
+        )
         if not is_complete:
             raise KeyboardInterrupt
         if report.ok and report.total.latency_ms.p95 <= p95_ms:
             return rate * share
-        if number == len(TRIALS) - 1:
-            show_figures(output, report)
+        if number == len(TRIAL_FRACTIONS) - 1:
+            show_probe_result(output, report)
     raise ChangeHalted(
-        f"the shop cannot sustain even {rate * TRIALS[-1]:.1f} requests/s; nothing was changed",
+        f"the shop cannot sustain even {rate * TRIAL_FRACTIONS[-1]:.1f} requests/s; nothing was changed",
         f"stop other workloads on this machine, or see trivet status {environment.label}",
     )
 
 
 def wait_healthy(environment: Environment, output: Output, *, show: bool = True) -> None:
     """Wait until the environment is healthy, and print its status. Raise ChangeHalted on timeout."""
-    deadline = time.monotonic() + HEALTHY_SECONDS
+    deadline = time.monotonic() + HEALTH_TIMEOUT_SECONDS
     with closing(watch(environment, 3)) as reports:
         for health in reports:
             if health.state == State.HEALTHY or time.monotonic() > deadline:
@@ -102,9 +104,9 @@ def wait_healthy(environment: Environment, output: Output, *, show: bool = True)
             finding = next(f for f in health.findings if f.state != State.HEALTHY)
             output.event("waiting", text=f"waiting: {finding.node or 'cluster'}: {finding.service}: {finding.reason}")
     if not output.json and (show or health.state != State.HEALTHY):
-        output.print(shown(environment, health))
+        output.print(format_health(environment, health))
     if health.state != State.HEALTHY:
         raise ChangeHalted(
-            f"{environment.name} is still unhealthy {HEALTHY_SECONDS} s after the converge",
+            f"{environment.name} is still unhealthy {HEALTH_TIMEOUT_SECONDS} s after the converge",
             f"trivet status {environment.label}",
         )

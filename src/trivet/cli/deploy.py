@@ -11,13 +11,13 @@ import typer
 from rich.table import Table
 
 from trivet.api import Environment
-from trivet.api._cli import DEPLOY_STEPS, DEPLOY_TIMEOUT_SECONDS, refuse
+from trivet.api._cli import DEPLOY_STEPS, DEPLOY_TIMEOUT_SECONDS, raise_if_refused
 from trivet.api.types import DeployPlan, DeployReport, PreparedDeploy
-from trivet.cli.arguments import Env, Json, OnlyEnv, Yes
-from trivet.cli.change import REFUSED, PlanOnly, show_refusals, stoppable
+from trivet.cli.arguments import DefaultEnv, Env, Json, Yes
+from trivet.cli.change import REFUSED, PlanOnly, show_refusals, stop_on_signals
 from trivet.cli.output import Output, output_for
-from trivet.cli.probe import ProbeContract, ProbeOptions, ProbeRate, beside_probe
-from trivet.cli.progress import lines, tell
+from trivet.cli.probe import ProbeOptions, ProbeRate, ProbeWorkload, run_with_probe
+from trivet.cli.progress import log_listener, print_event
 from trivet.errors import InputError
 from trivet.model.labels import label
 
@@ -43,7 +43,7 @@ def deploy(
     plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
-    contract: ProbeContract = None,
+    contract: ProbeWorkload = None,
     json: Json = False,
 ) -> None:
     """Build a release and deploy it without downtime.
@@ -63,18 +63,23 @@ def deploy(
         _run(environment, output, environment.resume_deploy, probe_options)
         return
     with environment.prepare_deploy(
-        what, application=application, release=release, full=full, leave_data=leave_data, listener=lines(output, "log")
+        what,
+        application=application,
+        release=release,
+        full=full,
+        leave_data=leave_data,
+        listener=log_listener(output, "log"),
     ) as prepared:
         _confirm_and_apply(environment, output, prepared, probe_options, plan=plan, yes=yes)
 
 
 def redeploy(
-    env: OnlyEnv,
+    env: DefaultEnv,
     full: Full = False,
     plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
-    contract: ProbeContract = None,
+    contract: ProbeWorkload = None,
     json: Json = False,
 ) -> None:
     """Deploy the active release again, with the current variables.
@@ -88,22 +93,28 @@ def redeploy(
     probe_options = ProbeOptions(probe, contract, DEPLOY_TIMEOUT_SECONDS)
     if json and not (plan or yes):
         raise InputError("--json disables prompts: add --yes, or --plan to preview")
-    with environment.prepare_deploy(None, full=full, listener=lines(output, "log")) as prepared:
+    with environment.prepare_deploy(None, full=full, listener=log_listener(output, "log")) as prepared:
         _confirm_and_apply(environment, output, prepared, probe_options, plan=plan, yes=yes)
 
 
 def _confirm_and_apply(
-    environment: Environment, output: Output, prepared: PreparedDeploy, beside: ProbeOptions, *, plan: bool, yes: bool
+    environment: Environment,
+    output: Output,
+    prepared: PreparedDeploy,
+    probe_options: ProbeOptions,
+    *,
+    plan: bool,
+    yes: bool,
 ) -> None:
     if plan or not yes:
         show_plan(output, prepared.plan)
     if plan:
         raise typer.Exit(REFUSED if prepared.plan.refusals else 0)
     # Fail before the probe places orders.
-    refuse(prepared.plan)
+    raise_if_refused(prepared.plan)
     if not yes:
-        typer.confirm(beside.question(environment, "Proceed?"), abort=True)
-    _run(environment, output, prepared.apply, beside)
+        typer.confirm(probe_options.with_order_warning(environment, "Proceed?"), abort=True)
+    _run(environment, output, prepared.apply, probe_options)
 
 
 def rollback(
@@ -111,7 +122,7 @@ def rollback(
     instance: Annotated[str, typer.Argument(metavar="[INSTANCE]", help="Instance from `trivet release list`.")] = "",
     yes: Yes = False,
     probe: ProbeRate = 0.0,
-    contract: ProbeContract = None,
+    contract: ProbeWorkload = None,
     json: Json = False,
 ) -> None:
     """Activate the previous release, or undo an interrupted deploy.
@@ -127,11 +138,11 @@ def rollback(
         raise InputError("--json disables prompts: add --yes")
     if not yes:
         question = f"Roll {environment.name} back to {instance or 'the previous release'}?"
-        typer.confirm(probe_options.question(environment, question), abort=True)
+        typer.confirm(probe_options.with_order_warning(environment, question), abort=True)
     _run(environment, output, partial(environment.rollback, instance), probe_options)
 
 
-def list_releases(env: OnlyEnv, json: Json = False) -> None:
+def list_releases(env: DefaultEnv, json: Json = False) -> None:
     """List the releases on each node.
 
     Example: trivet release list production
@@ -152,14 +163,16 @@ def list_releases(env: OnlyEnv, json: Json = False) -> None:
     output.print(table)
 
 
-def _run(environment: Environment, output: Output, work: Callable[..., DeployReport], beside: ProbeOptions) -> None:
-    with stoppable(output, after_step=True) as stop:
-        beside_probe(
+def _run(
+    environment: Environment, output: Output, work: Callable[..., DeployReport], probe_options: ProbeOptions
+) -> None:
+    with stop_on_signals(output, after_step=True) as stop:
+        run_with_probe(
             environment,
             output,
-            beside,
+            probe_options,
             lambda listener: work(listener=listener, stop=stop),
-            listener=lambda event: tell(output, event),
+            listener=lambda event: print_event(output, event),
             show=show_times,
         )
 

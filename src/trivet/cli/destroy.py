@@ -13,7 +13,7 @@ from trivet.api import Environment
 from trivet.cli.arguments import Env, Json
 from trivet.cli.change import REFUSED, PlanOnly
 from trivet.cli.output import output_for
-from trivet.cli.progress import task
+from trivet.cli.progress import task_listener
 from trivet.errors import InputError
 
 
@@ -36,7 +36,7 @@ def destroy(
     environment = Environment.load(env)
     if confirm is not None:
         _check_name(confirm, environment.name)
-    prepared = environment.prepare_destroy(listener=task(output, "hetzner"))
+    prepared = environment.prepare_destroy(listener=task_listener(output, "hetzner"))
     resources, refusals = prepared.resources, prepared.refusals
     listed = [asdict(resource) for resource in resources]
     if json:
@@ -60,6 +60,6 @@ def destroy(
     )
 
 
-def _check_name(said: str, name: str) -> None:
-    if said.strip() != name:
-        raise InputError(f"the environment is named {name}, not {said!r}; nothing was changed")
+def _check_name(entered: str, name: str) -> None:
+    if entered.strip() != name:
+        raise InputError(f"the environment is named {name}, not {entered!r}; nothing was changed")

@@ -8,13 +8,13 @@ from rich.text import Text
 
 from trivet.api import Environment
 from trivet.api.types import Problem
-from trivet.cli.arguments import Json, OnlyEnv
+from trivet.cli.arguments import DefaultEnv, Json
 from trivet.cli.output import output_for
 
-STOPS = 2
+BLOCKED = 2
 
 
-def doctor(env: OnlyEnv, json: Json = False) -> None:
+def doctor(env: DefaultEnv, json: Json = False) -> None:
     """Check the machines for problems that would block a converge.
 
     Before the first converge, one node holds a gateway address for two seconds to detect the gateway mode.
@@ -28,7 +28,7 @@ def doctor(env: OnlyEnv, json: Json = False) -> None:
         output.data(report.to_dict())
     else:
         for problem in report.problems:
-            output.print(_told(problem))
+            output.print(_format_problem(problem))
         if gateway := report.gateway:
             output.print(
                 f"gateway: {f'mode {gateway.mode} works' if gateway.mode else 'no mode was verified'}: {gateway.reason}"
@@ -36,10 +36,10 @@ def doctor(env: OnlyEnv, json: Json = False) -> None:
         count = len(report.stops)
         summary = f"{count} to fix before a converge" if count else "ready to converge"
         output.print(f"{environment.name}: {summary}" + ("" if count else f"\n  next: trivet converge {env}"))
-    raise typer.Exit(STOPS if report.stops else 0)
+    raise typer.Exit(BLOCKED if report.stops else 0)
 
 
-def _told(problem: Problem) -> Text:
+def _format_problem(problem: Problem) -> Text:
     text = Text("error: " if problem.stops else "note: ", style="bold red" if problem.stops else "dim")
     text.append(f"{problem.node or 'all'}: {problem.reason}", style="default")
     return text.append(f"\n  next: {problem.next_command}", style="default")

@@ -12,11 +12,11 @@ import typer
 from rich.table import Table
 
 from trivet.api import Branch, Environment, Grid
-from trivet.api._cli import qualified_branch, serve_waker
+from trivet.api._cli import qualified_branch, serve_auto_resume
 from trivet.cli.arguments import Json, Yes
-from trivet.cli.grid_proxy import done_there
+from trivet.cli.grid_proxy import forward_to_grid
 from trivet.cli.output import Output, output_for
-from trivet.cli.progress import lines
+from trivet.cli.progress import log_listener
 from trivet.errors import InputError
 from trivet.model.labels import label
 
@@ -60,7 +60,7 @@ def branch(
     Example: trivet environment create feature/checkout main
     """
     output = output_for(json)
-    _show(output, _branch(name, project).create(parent, listener=lines(output, "line")))
+    _print_result(output, _open_branch(name, project).create(parent, listener=log_listener(output, "line")))
 
 
 @app.command("push")
@@ -78,7 +78,9 @@ def push(
     Example: trivet environment push ~/shop main --project shop
     """
     output = output_for(json)
-    _show(output, _branch(name, project).push(what, application=application, listener=lines(output, "line")))
+    _print_result(
+        output, _open_branch(name, project).push(what, application=application, listener=log_listener(output, "line"))
+    )
 
 
 @app.command("list")
@@ -87,7 +89,7 @@ def list_environments(project: ProjectName = "", json: Json = False) -> None:
 
     Example: trivet environment list
     """
-    done_there("", project)
+    forward_to_grid("", project)
     output = output_for(json)
     listing = Grid(project).environments()
     if json:
@@ -99,7 +101,7 @@ def list_environments(project: ProjectName = "", json: Json = False) -> None:
     for item in environments:
         state = "lost" if item["lost"] else "paused" if item["asleep"] else label(item["state"])
         cells = (item["project"], item["branch"], state, item["parent"] or "", item["release"])
-        table.add_row(*cells, _moment(item["created"]), item["host"], *[item["machine"]] * has_machines)
+        table.add_row(*cells, _format_time(item["created"]), item["host"], *[item["machine"]] * has_machines)
     output.print(table)
     for warning in listing["warnings"]:
         output.print(f"W: {warning}")
@@ -114,7 +116,7 @@ def info(name: BranchName, project: ProjectName = "", json: Json = False) -> Non
     Example: trivet environment info feature/checkout
     """
     output = output_for(json)
-    details = _branch(name, project).info()
+    details = _open_branch(name, project).info()
     if json:
         output.data(details)
         return
@@ -124,7 +126,7 @@ def info(name: BranchName, project: ProjectName = "", json: Json = False) -> Non
     if details["login"]:
         output.print(f"  log in as {details['login']}")
     if details["machine"]:
-        replicated = f"; last replicated: {_moment(details['replicated'])}" if details["replicated"] else ""
+        replicated = f"; last replicated: {_format_time(details['replicated'])}" if details["replicated"] else ""
         output.print(f"  runs on {details['machine']}{', which is unreachable' if details['lost'] else ''}{replicated}")
     for container, state in details["containers"].items():
         output.print(f"  {container}: {state}")
@@ -136,7 +138,7 @@ def url(name: BranchName, project: ProjectName = "") -> None:
 
     Example: trivet environment url feature/checkout
     """
-    typer.echo(_branch(name, project).info()["url"])
+    typer.echo(_open_branch(name, project).info()["url"])
 
 
 @app.command("ssh")
@@ -151,7 +153,7 @@ def ssh(
 
     Example: trivet environment ssh main -- php bin/magento cache:status
     """
-    done_there(name, project)
+    forward_to_grid(name, project)
     qualified_name = qualified_branch(name, project)
     argv = list(words or [])
     terminal = sys.stdin.isatty() and (not argv or sys.stdout.isatty())
@@ -165,7 +167,7 @@ def activate(name: BranchName, project: ProjectName = "", json: Json = False) ->
     Example: trivet environment activate feature/checkout
     """
     output = output_for(json)
-    _show(output, _branch(name, project).activate(listener=lines(output, "line")))
+    _print_result(output, _open_branch(name, project).activate(listener=log_listener(output, "line")))
 
 
 @app.command("redeploy")
@@ -175,7 +177,7 @@ def redeploy(name: BranchName, project: ProjectName = "", json: Json = False) ->
     Example: trivet environment redeploy feature/checkout
     """
     output = output_for(json)
-    _show(output, _branch(name, project).redeploy(listener=lines(output, "line")))
+    _print_result(output, _open_branch(name, project).redeploy(listener=log_listener(output, "line")))
 
 
 @app.command("merge")
@@ -192,7 +194,7 @@ def merge(
     Example: trivet environment merge feature/checkout staging
     """
     output = output_for(json)
-    result = _branch(name, project).merge(target, listener=lines(output, "line"))
+    result = _open_branch(name, project).merge(target, listener=log_listener(output, "line"))
     if json:
         output.data({"event": "done", **result})
         return
@@ -214,11 +216,12 @@ def sync(
     Example: trivet environment sync feature/checkout data
     """
     output = output_for(json)
-    selected = _branch(name, project)
+    selected = _open_branch(name, project)
     if SyncScope.DATA in what:
         _confirm(f"Replace all data of {name} with its parent's data?", yes)
-    _show(
-        output, selected.sync(code=SyncScope.CODE in what, data=SyncScope.DATA in what, listener=lines(output, "line"))
+    _print_result(
+        output,
+        selected.sync(code=SyncScope.CODE in what, data=SyncScope.DATA in what, listener=log_listener(output, "line")),
     )
 
 
@@ -229,7 +232,7 @@ def create_snapshot(name: BranchName, snapshot: SnapshotName, project: ProjectNa
     Example: trivet environment snapshot create feature/checkout before-the-import
     """
     output = output_for(json)
-    result = _branch(name, project).create_snapshot(snapshot)
+    result = _open_branch(name, project).create_snapshot(snapshot)
     if json:
         output.data({"event": "done", **result})
         return
@@ -243,7 +246,7 @@ def list_snapshots(name: BranchName, project: ProjectName = "", json: Json = Fal
     Example: trivet environment snapshot list feature/checkout
     """
     output = output_for(json)
-    created_at = _branch(name, project).snapshots()
+    created_at = _open_branch(name, project).snapshots()
     if json:
         output.data({"snapshots": created_at})
         return
@@ -262,10 +265,10 @@ def restore_snapshot(
     Example: trivet environment snapshot restore feature/checkout before-the-import
     """
     output = output_for(json)
-    selected = _branch(name, project)
+    selected = _open_branch(name, project)
     selected.snapshots()  # Fails before the prompt if there is no such branch.
     _confirm(f"Replace all data of {name} with the snapshot {snapshot}?", yes)
-    _show(output, selected.restore_snapshot(snapshot, listener=lines(output, "line")))
+    _print_result(output, selected.restore_snapshot(snapshot, listener=log_listener(output, "line")))
 
 
 @app.command("sleep", hidden=True)
@@ -275,7 +278,7 @@ def pause(name: BranchName, project: ProjectName = "") -> None:
 
     Example: trivet environment pause feature/checkout
     """
-    _branch(name, project).pause()
+    _open_branch(name, project).pause()
 
 
 @app.command("wake", hidden=True)
@@ -296,9 +299,9 @@ def resume(
     if bool(name) == everyone:
         raise InputError("specify either a branch or --all", "trivet environment list")
     if everyone:
-        resumed = Grid().resume_all(listener=lines(output, "line"))["environments"]
+        resumed = Grid().resume_all(listener=log_listener(output, "line"))["environments"]
     else:
-        resumed = [_branch(name, project).resume()]
+        resumed = [_open_branch(name, project).resume()]
     if json:
         output.data({"event": "done", "environments": resumed})
 
@@ -315,7 +318,7 @@ def serve(
 
     A systemd service runs this.
     """
-    serve_waker(idle_minutes * 60.0, cron_minutes * 60.0, port)
+    serve_auto_resume(idle_minutes * 60.0, cron_minutes * 60.0, port)
 
 
 @app.command("deactivate")
@@ -324,7 +327,7 @@ def deactivate(name: BranchName, project: ProjectName = "", yes: Yes = False) ->
 
     Example: trivet environment deactivate feature/checkout
     """
-    selected = _branch(name, project)
+    selected = _open_branch(name, project)
     _confirm(f"Remove the containers and all data of {name}?", yes)
     selected.deactivate()
 
@@ -335,19 +338,19 @@ def delete(name: BranchName, project: ProjectName = "", yes: Yes = False) -> Non
 
     Example: trivet environment delete feature/checkout
     """
-    selected = _branch(name, project)
+    selected = _open_branch(name, project)
     selected.snapshots()  # Fails before the prompt if there is no such branch.
     _confirm(f"Delete the environment {name} and all its data?", yes)
     selected.delete()
 
 
-def _moment(seconds: float) -> str:
+def _format_time(seconds: float) -> str:
     return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(seconds))
 
 
-def _branch(name: str, project: str) -> Branch:
+def _open_branch(name: str, project: str) -> Branch:
     """Return the branch. On a controller this does not return: the grid machine runs the command and its prompts."""
-    done_there(name, project)
+    forward_to_grid(name, project)
     return Branch(name, project)
 
 
@@ -359,8 +362,8 @@ def _confirm(question: str, yes: bool) -> None:
     typer.confirm(question, abort=True)
 
 
-def _show(output: Output, found: dict[str, Any]) -> None:
+def _print_result(output: Output, state: dict[str, Any]) -> None:
     if output.json:
-        output.data({"event": "done", **found})
+        output.data({"event": "done", **state})
         return
-    output.print(f"{found['branch']} runs {found['release']}: {found['url']} (Host: {found['host']})")
+    output.print(f"{state['branch']} runs {state['release']}: {state['url']} (Host: {state['host']})")

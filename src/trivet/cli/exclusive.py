@@ -10,7 +10,7 @@ import typer
 from trivet.api import Environment, run_exclusively
 from trivet.cli.arguments import Env
 from trivet.cli.output import output_for
-from trivet.signals import ended_by_signals
+from trivet.signals import interrupt_on_termination
 
 
 def exclusive(
@@ -27,7 +27,7 @@ def exclusive(
     """
     output = output_for(False)
     # A program must not outlive the lease that it runs under.
-    with ended_by_signals():
+    with interrupt_on_termination():
         code = run_exclusively(
             Environment.load(env).description,
             command,

@@ -13,25 +13,25 @@ from rich.table import Table
 from trivet.api import Grid
 from trivet.api.types import DataLossError
 from trivet.cli.arguments import Json, Yes
-from trivet.cli.grid_proxy import done_there
+from trivet.cli.grid_proxy import forward_to_grid
 from trivet.cli.output import output_for
-from trivet.cli.progress import lines
+from trivet.cli.progress import log_listener
 
 FAILED = 1
 
 app = typer.Typer(no_args_is_help=True, help="Manage the machines that host branch environments.")
 
 Machine = Annotated[str, typer.Argument(metavar="MACHINE", help="Inventory name.")]
-Through = Annotated[str, typer.Option("--env", "-e", metavar="ENV", help="Selects the grid, on the controller.")]
+GridEnv = Annotated[str, typer.Option("--env", "-e", metavar="ENV", help="Selects the grid, on the controller.")]
 
 
 @app.command("list")
-def list_machines(env: Through = "", json: Json = False) -> None:
+def list_machines(env: GridEnv = "", json: Json = False) -> None:
     """List the grid machines and their free memory.
 
     Example: trivet grid list
     """
-    done_there("", env)
+    forward_to_grid("", env)
     output = output_for(json)
     machines = Grid(env).machines()
     if json:
@@ -45,15 +45,15 @@ def list_machines(env: Through = "", json: Json = False) -> None:
 
 
 @app.command("evacuate")
-def evacuate(machine: Machine, env: Through = "", yes: Yes = False, json: Json = False) -> None:
+def evacuate(machine: Machine, env: GridEnv = "", yes: Yes = False, json: Json = False) -> None:
     """Move all environments off a grid machine.
 
     Each one is stopped while its last changes are sent. If the machine is lost, they start from their last replica.
 
     Example: trivet grid evacuate grid-2
     """
-    done_there("", env)
-    listener = lines(output_for(json), "line")
+    forward_to_grid("", env)
+    listener = log_listener(output_for(json), "line")
     try:
         Grid(env).evacuate(machine, accept_data_loss=yes, listener=listener)
     except DataLossError:
@@ -64,33 +64,33 @@ def evacuate(machine: Machine, env: Through = "", yes: Yes = False, json: Json =
 
 
 @app.command("restore")
-def restore(machine: Machine, env: Through = "") -> None:
+def restore(machine: Machine, env: GridEnv = "") -> None:
     """Allow an evacuated machine to host environments again.
 
     Deletes its copies of the environments that were moved.
 
     Example: trivet grid restore grid-2
     """
-    done_there("", env)
+    forward_to_grid("", env)
     Grid(env).readmit(machine)
 
 
 @app.command("replicate")
-def replicate(env: Through = "", json: Json = False) -> None:
+def replicate(env: GridEnv = "", json: Json = False) -> None:
     """Replicate each environment's data to another grid machine.
 
     Incremental. A timer runs this.
 
     Example: trivet grid replicate
     """
-    done_there("", env)
+    forward_to_grid("", env)
     output = output_for(json)
-    Grid(env).replicate(listener=lines(output, "line"))
+    Grid(env).replicate(listener=log_listener(output, "line"))
 
 
 @app.command("certificate")
 def certificate(
-    env: Through = "",
+    env: GridEnv = "",
     retry: Annotated[bool, typer.Option("--retry", help="Skip the one-hour wait after a failure.")] = False,
     json: Json = False,
 ) -> None:
@@ -100,7 +100,7 @@ def certificate(
 
     Example: trivet grid certificate --retry
     """
-    done_there("", env)
+    forward_to_grid("", env)
     output, status = output_for(json), Grid(env).renew_certificate(retry=retry)
     if json:
         output.data(status)

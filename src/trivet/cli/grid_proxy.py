@@ -5,14 +5,14 @@ from __future__ import annotations
 
 import sys
 
-from trivet.api._cli import passed_on
+from trivet.api._cli import grid_command
 
 
-def done_there(name: str, project: str = "") -> None:
+def forward_to_grid(name: str, project: str = "") -> None:
     """Replace this process with the same command on the project's grid machine, over SSH.
 
     Return if the command must run locally. ``name`` is a branch or ENV.
     """
-    command = passed_on(name, project, sys.argv[1:], terminal=sys.stdin.isatty() and sys.stdout.isatty())
+    command = grid_command(name, project, sys.argv[1:], terminal=sys.stdin.isatty() and sys.stdout.isatty())
     if command is not None:
-        command.take_over()
+        command.replace_process()

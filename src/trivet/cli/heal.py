@@ -13,20 +13,20 @@ from rich.text import Text
 from trivet.api import Environment
 from trivet.api._cli import RECOVERABLE_SERVICES, run_owner
 from trivet.api.types import AgentsResult, Recovery, RecoveryPlan, Timeline
-from trivet.cli.arguments import Env, Json, OnlyEnv
+from trivet.cli.arguments import DefaultEnv, Env, Json
 from trivet.cli.output import Output, output_for
 from trivet.errors import TrivetError
 from trivet.model.labels import label
-from trivet.user_input import duration
+from trivet.user_input import parse_duration
 
-LEFT_EXIT_CODE = 1
+REPAIRS_PENDING = 1
 
 app = typer.Typer(no_args_is_help=True, help="Pause and resume automatic repairs.")
 
 
 @app.command()
 def pause(
-    env: OnlyEnv,
+    env: DefaultEnv,
     length: Annotated[str, typer.Option("--for", help="Duration: 90s, 15m, 2h, 1d.")] = "1h",
     owner: Annotated[str | None, typer.Option(help="Default: your user and host.")] = None,
     json: Json = False,
@@ -38,31 +38,31 @@ def pause(
     Example: trivet agent pause production --for 30m
     """
     output = output_for(json)
-    result = Environment.load(env).pause_agents(owner or run_owner(), duration(length))
-    _show_answer(output, result, "paused")
+    result = Environment.load(env).pause_agents(owner or run_owner(), parse_duration(length))
+    _show_agent_results(output, result, "paused")
 
 
 @app.command()
-def resume(env: OnlyEnv, json: Json = False) -> None:
+def resume(env: DefaultEnv, json: Json = False) -> None:
     """Resume automatic repairs.
 
     Example: trivet agent resume production
     """
-    _show_answer(output_for(json), Environment.load(env).resume_agents(run_owner()), "resumed")
+    _show_agent_results(output_for(json), Environment.load(env).resume_agents(run_owner()), "resumed")
 
 
-def _show_answer(output: Output, answer: AgentsResult, word: str) -> None:
+def _show_agent_results(output: Output, result: AgentsResult, outcome: str) -> None:
     """Print each agent's result, and fail if any of them failed."""
     if output.json:
-        output.data(answer.to_dict())
-    for name, until in answer.done.items() if not output.json else ():
-        output.print(f"{name}: {word}" + (f" until {_moment(until)} UTC" if until else ""))
-    if answer.problems:
-        raise TrivetError("; ".join(answer.problems.values()))
+        output.data(result.to_dict())
+    for name, until in result.done.items() if not output.json else ():
+        output.print(f"{name}: {outcome}" + (f" until {_format_time(until)} UTC" if until else ""))
+    if result.problems:
+        raise TrivetError("; ".join(result.problems.values()))
 
 
 def events(
-    env: OnlyEnv,
+    env: DefaultEnv,
     since: Annotated[str, typer.Option(help="Period: 90s, 15m, 2h, 7d.")] = "1d",
     json: Json = False,
 ) -> None:
@@ -71,16 +71,16 @@ def events(
     Example: trivet activity events production --since 2h
     """
     output = output_for(json)
-    timeline = Environment.load(env).events(time.time() - duration(since))
+    timeline = Environment.load(env).events(time.time() - parse_duration(since))
     if json:
         output.data(timeline.to_dict())
     else:
-        output.print(_timeline(timeline) if timeline.events else f"no events in the last {since}")
+        output.print(_timeline_table(timeline) if timeline.events else f"no events in the last {since}")
     if timeline.silent:
         raise TrivetError("events are missing: " + "; ".join(timeline.silent.values()))
 
 
-def _timeline(timeline: Timeline) -> Table:
+def _timeline_table(timeline: Timeline) -> Table:
     table = Table("time (UTC)", "node", "event")
     table.add_column("", overflow="fold")
     for event in timeline.events:
@@ -88,7 +88,7 @@ def _timeline(timeline: Timeline) -> Table:
         if "journal" in event:
             step, colon, message = text.partition(": ")
             text = f"{label(step)}{colon}{message}"
-        cells = (_moment(float(event["at"])), str(event["node"]), str(event["kind"]), text)
+        cells = (_format_time(float(event["at"])), str(event["node"]), str(event["kind"]), text)
         table.add_row(*map(Text, cells))
     return table
 
@@ -112,40 +112,40 @@ def recover(
         _show_plan(output, recovery_plan)
         if recovery_plan.silent:
             raise TrivetError("; ".join(f"{name}: {reason}" for name, reason in recovery_plan.silent.items()))
-        raise typer.Exit(LEFT_EXIT_CODE if recovery_plan.steps else 0)
+        raise typer.Exit(REPAIRS_PENDING if recovery_plan.steps else 0)
     recovery = environment.recover(service, tell=lambda text: output.event("progress", text=text))
-    _show_done(output, recovery)
+    _show_recovery(output, recovery)
     if recovery.left:
         first = next((step for step in recovery.left if step.next_command), recovery.left[0])
         raise TrivetError(f"{first.node}: {first.reason}", first.next_command or f"trivet status {env}")
 
 
-def _show_plan(output: Output, found: RecoveryPlan) -> None:
+def _show_plan(output: Output, plan: RecoveryPlan) -> None:
     if output.json:
-        output.data(found.to_dict())
+        output.data(plan.to_dict())
         return
-    if not found.steps:
-        output.print(f"{found.environment}: nothing to recover")
-    for step in found.steps:
+    if not plan.steps:
+        output.print(f"{plan.environment}: nothing to recover")
+    for step in plan.steps:
         action = (
             " ".join(("trivet-agent", *step.order)) if step.order else "waiting" if step.waits else "needs an operator"
         )
         output.print(Text(f"{step.node}: {step.reason.splitlines()[0]}: {action}"))
         if step.next_command and not step.order:
             output.print(Text(f"  next: {step.next_command}"))
-    if found.election:
-        output.print(Text(f"\nGalera: {found.election['outcome']}: {found.election['reason']}"))
-        output.print(Text(str(found.election["evidence"])))
+    if plan.election:
+        output.print(Text(f"\nGalera: {plan.election['outcome']}: {plan.election['reason']}"))
+        output.print(Text(str(plan.election["evidence"])))
 
 
-def _show_done(output: Output, done: Recovery) -> None:
+def _show_recovery(output: Output, recovery: Recovery) -> None:
     if output.json:
-        output.event("recovered", **done.to_dict())
+        output.event("recovered", **recovery.to_dict())
         return
-    for line in done.done or ("nothing to repair",):
+    for line in recovery.done or ("nothing to repair",):
         output.print(Text(line))
-    output.print(", ".join(f"{service}: {state}" for service, state in done.states.items()))
+    output.print(", ".join(f"{service}: {state}" for service, state in recovery.states.items()))
 
 
-def _moment(seconds: float) -> str:
+def _format_time(seconds: float) -> str:
     return time.strftime("%m-%d %H:%M:%S", time.gmtime(seconds))

@@ -19,11 +19,11 @@ from trivet.api._cli import NETWORK, VOLUME_GB, blocked_port, relay_user, relay_
 from trivet.api.types import BackupStore, EnvironmentKind, InventoryRequest, ProvisionRequest, Shop
 from trivet.cli.arguments import Json, Yes
 from trivet.cli.output import output_for
-from trivet.cli.provision import Order
+from trivet.cli.provision import ProvisionCommand
 from trivet.errors import InputError
-from trivet.user_input import secret_line, trimmed
+from trivet.user_input import read_secret_line, trim_pasted
 
-SEARCH_FOLDER, SEARCH_KEY = "search_repository_local_directory", "search_repository_key_file"
+SEARCH_DIRECTORY, SEARCH_KEY = "search_repository_local_directory", "search_repository_key_file"
 
 
 class Provider(StrEnum):
@@ -130,21 +130,24 @@ def init(
         key=str(Path(key).expanduser().absolute()) if key else "",
         jump=jump,
         shop=shop,
-        variables={**platform, **_search_source(search_packages, search_key, search_fingerprint)},
+        variables={**platform, **_search_source_variables(search_packages, search_key, search_fingerprint)},
         balancers=balancer or (),
         balancer_networks=balancer_network or (),
     )
 
     def complete_request() -> InventoryRequest:
-        request = _with_shop(
-            from_options if provider else _with_machines(from_options, interactive), interactive, mail_relay, mail_user
+        request = _prompt_shop_settings(
+            from_options if provider else _prompt_machines(from_options, interactive),
+            interactive,
+            mail_relay,
+            mail_user,
         )
-        request = replace(request, backup=_backup_store(backup_store, interactive, request.kind))
+        request = replace(request, backup=_read_backup_store(backup_store, interactive, request.kind))
         if provider and request.backup.machine:
             raise InputError("with --provider, the backup repository must be an S3 bucket or a REST server")
         if provider and (warning := blocked_port(provider, request.variables)):
             output.event("warning", text=f"warning: {warning}")
-        return _with_search_source(request, interactive, needed=not plan) if provider else request
+        return _require_search_source(request, interactive, required=not plan) if provider else request
 
     if provider:
         own_machine_options = {
@@ -153,14 +156,14 @@ def init(
             "--balancer": balancer,
             "--balancer-network": balancer_network,
         }
-        _refuse(
+        _reject_options(
             {**own_machine_options, "--user": user != "root", "--port": port, "--jump": jump},
             "cannot be used with --provider",
         )
-        provisioning = Order(
+        provisioning = ProvisionCommand(
             folder, ProvisionRequest(location, network, volume_gb, dedicated), output, interactive, plan, yes
         )
-        provisioning.carry_out(from_options, complete_request, lambda request: _password(interactive, request))
+        provisioning.run(from_options, complete_request, lambda request: _read_mail_password(interactive, request))
         return
     provider_options = {
         "--location": location,
@@ -168,9 +171,9 @@ def init(
         "--volume-gb": volume_gb,
         "--dedicated": dedicated,
     }
-    _refuse({**provider_options, "--plan": plan}, "requires --provider")
+    _reject_options({**provider_options, "--plan": plan}, "requires --provider")
     request = complete_request()
-    environment = create_inventory(folder, request, mail_password=_password(interactive, request))
+    environment = create_inventory(folder, request, mail_password=_read_mail_password(interactive, request))
     files = sorted(str(path.relative_to(folder)) for path in folder.rglob("*") if path.is_file())
     if json:
         output.data({"environment": environment.label, "folder": str(folder.absolute()), "files": files})
@@ -183,76 +186,78 @@ def init(
     output.print(f"next: trivet doctor {environment.label}")
 
 
-def _refuse(options: Mapping[str, object], why: str) -> None:
+def _reject_options(options: Mapping[str, object], reason: str) -> None:
     """Reject the first of these options that is set, because it would have no effect."""
     for option, value in options.items():
         if value:
-            raise InputError(f"{option} {why}", "trivet init --help")
+            raise InputError(f"{option} {reason}", "trivet init --help")
 
 
-def _with_machines(answers: InventoryRequest, asks: bool) -> InventoryRequest:
+def _prompt_machines(request: InventoryRequest, interactive: bool) -> InventoryRequest:
     """Prompt for the nodes and gateway addresses that the options omit."""
-    count = answers.kind.node_count
+    count = request.kind.node_count
     question = "SSH host of machine {} (HOST or HOST=PRIVATE)"
-    answers = replace(answers, nodes=answers.nodes or _asked(asks, "--node", count, question))
-    if answers.gateways or answers.balancers or answers.balancer_networks:
-        return answers
+    request = replace(request, nodes=request.nodes or _prompt_values(interactive, "--node", count, question))
+    if request.gateways or request.balancers or request.balancer_networks:
+        return request
     question = "Gateway address {} (unused, in the machines' network)"
-    return replace(answers, gateways=_asked(asks, "--gateway", count, question))
+    return replace(request, gateways=_prompt_values(interactive, "--gateway", count, question))
 
 
-def _with_shop(answers: InventoryRequest, asks: bool, relay: str | None, user: str) -> InventoryRequest:
+def _prompt_shop_settings(
+    request: InventoryRequest, interactive: bool, relay: str | None, user: str
+) -> InventoryRequest:
     """Prompt for the domain, search package directory and mail relay that the options omit."""
-    domains = answers.domains or _asked(asks, "--domain", 1, "Shop domain")
-    search = answers.variables
-    if asks and not search.keys() & {SEARCH_FOLDER, SEARCH_KEY}:
+    domains = request.domains or _prompt_values(interactive, "--domain", 1, "Shop domain")
+    search = request.variables
+    if interactive and not search.keys() & {SEARCH_DIRECTORY, SEARCH_KEY}:
         question = "Directory with the search engine package (empty: use the vendor's repository)"
         entered = typer.prompt(question, default="", show_default=False)
-        search = {**search, **_search_source(Path(entered) if entered else None)}
+        search = {**search, **_search_source_variables(Path(entered) if entered else None)}
     if relay is None:
-        relay, user = _asked_relay(asks and answers.kind is EnvironmentKind.PRODUCTION, user)
-    return replace(answers, domains=domains, variables={**search, **relay_variables(relay, user)})
+        relay, user = _prompt_relay(interactive and request.kind is EnvironmentKind.PRODUCTION, user)
+    return replace(request, domains=domains, variables={**search, **relay_variables(relay, user)})
 
 
-def _search_source(folder: Path | None, key: Path | None = None, fingerprint: str = "") -> dict[str, str]:
+def _search_source_variables(directory: Path | None, key: Path | None = None, fingerprint: str = "") -> dict[str, str]:
     """Return the inventory variables for the source of the search engine package, if one is given."""
-    if bool(key) != bool(fingerprint) or (folder and key):
+    if bool(key) != bool(fingerprint) or (directory and key):
         raise InputError(
             "use either --search-packages, or --search-key with --search-fingerprint", "trivet init --help"
         )
     if key:
         return {SEARCH_KEY: str(key.expanduser().absolute()), "search_repository_key_fingerprint": fingerprint}
-    return {SEARCH_FOLDER: str(folder.expanduser().absolute())} if folder else {}
+    return {SEARCH_DIRECTORY: str(directory.expanduser().absolute())} if directory else {}
 
 
-def _with_search_source(answers: InventoryRequest, asks: bool, *, needed: bool) -> InventoryRequest:
+def _require_search_source(request: InventoryRequest, interactive: bool, *, required: bool) -> InventoryRequest:
     """Require an existing package source, because the converge needs it after billing has started."""
-    if not needed:
-        return answers
-    variables = dict(answers.variables)
-    if asks and not variables.keys() & {SEARCH_FOLDER, SEARCH_KEY}:
+    if not required:
+        return request
+    variables = dict(request.variables)
+    if interactive and not variables.keys() & {SEARCH_DIRECTORY, SEARCH_KEY}:
         key = Path(typer.prompt("File with the search engine vendor's signing key"))
-        variables |= _search_source(None, key, typer.prompt("Published fingerprint of that key"))
-    source = variables.get(SEARCH_FOLDER) or variables.get(SEARCH_KEY)
+        variables |= _search_source_variables(None, key, typer.prompt("Published fingerprint of that key"))
+    source = variables.get(SEARCH_DIRECTORY) or variables.get(SEARCH_KEY)
     if not source or not Path(source).exists():
         problem = f"{source} does not exist" if source else "--search-packages or --search-key is required"
         raise InputError(
             f"{problem}: Debian does not package the search engine", "see docs/how-to/set-up.md#search-packages"
         )
-    return replace(answers, variables=variables)
+    return replace(request, variables=variables)
 
 
-def _asked_relay(asks: bool, user: str) -> tuple[str, str]:
+def _prompt_relay(interactive: bool, user: str) -> tuple[str, str]:
     """Prompt for the mail relay and its user, if prompting is possible."""
-    if not asks:
+    if not interactive:
         return "", user
-    server = _valid_answer("SMTP relay (empty: send no mail)", relay_variables)
+    server = _prompt_until_valid("SMTP relay (empty: send no mail)", relay_variables)
     if server and not user:
         user = typer.prompt("Relay user (empty: none)", default="", show_default=False)
     return server, user
 
 
-def _valid_answer(question: str, parse: Callable[[str], object]) -> str:
+def _prompt_until_valid(question: str, parse: Callable[[str], object]) -> str:
     """Prompt until the input is valid, so that a typo does not discard the earlier answers."""
     while True:
         answer: str = typer.prompt(question, "", show_default=False).strip()
@@ -264,35 +269,37 @@ def _valid_answer(question: str, parse: Callable[[str], object]) -> str:
             return answer
 
 
-def _backup_store(given: str | None, asks: bool, kind: EnvironmentKind) -> BackupStore:
+def _read_backup_store(location: str | None, interactive: bool, kind: EnvironmentKind) -> BackupStore:
     """Return the backup repository with its credentials. For production, prompt if none is given."""
-    if given is None and asks and kind is EnvironmentKind.PRODUCTION:
+    if location is None and interactive and kind is EnvironmentKind.PRODUCTION:
         question = "Backup repository: s3:https://HOST/BUCKET, rest:https://HOST/, or a machine (empty: no backups)"
-        given = _valid_answer(question, BackupStore.parse)
-    store, credentials = BackupStore.parse(given or ""), {}
+        location = _prompt_until_valid(question, BackupStore.parse)
+    store, credentials = BackupStore.parse(location or ""), {}
     for name in store.needed_credentials:
         # Prefer the prompt: an interactive shell often has the variables of another account.
-        value = typer.prompt(name, hide_input=True) if asks else os.environ.get(name, "")
-        if not (value := trimmed(value)):
+        value = typer.prompt(name, hide_input=True) if interactive else os.environ.get(name, "")
+        if not (value := trim_pasted(value)):
             raise InputError(f"the backup repository requires ${name}", "trivet init --help")
         credentials[name] = value
     return replace(store, credentials=credentials)
 
 
-def _password(asks: bool, answers: InventoryRequest) -> str:
+def _read_mail_password(interactive: bool, request: InventoryRequest) -> str:
     """Read the relay user's password. Return an empty string if there is no such user."""
-    user = relay_user(answers.variables)
+    user = relay_user(request.variables)
     if not user:
         return ""
-    entered: str = typer.prompt(f"Password of {user}", hide_input=True) if asks else secret_line(sys.stdin.buffer)
+    entered: str = (
+        typer.prompt(f"Password of {user}", hide_input=True) if interactive else read_secret_line(sys.stdin.buffer)
+    )
     if not entered:
         raise InputError(f"the mail user {user} needs a password: pass it on standard input", "trivet init --help")
     return entered
 
 
-def _asked(asks: bool, option: str, count: int, question: str) -> list[str]:
+def _prompt_values(interactive: bool, option: str, count: int, question: str) -> list[str]:
     """Prompt for ``count`` values of a missing option."""
-    if not asks:
+    if not interactive:
         times = f"{count} times" if count > 1 else "once"
         raise InputError(f"{option} is required {times} in non-interactive mode", "trivet init --help")
     return [typer.prompt(question.format(number)) for number in range(1, count + 1)]

@@ -14,16 +14,16 @@ from trivet.api import Lab
 from trivet.api.types import LabStatus
 from trivet.cli.arguments import Json, Yes
 from trivet.cli.output import Output, output_for
-from trivet.cli.progress import task
+from trivet.cli.progress import task_listener
 
 app = typer.Typer(no_args_is_help=True, help="Run a test environment in containers on this machine.")
 
-Name = Annotated[str, typer.Argument(help="Lab name.")]
+LabName = Annotated[str, typer.Argument(help="Lab name.")]
 
 
 @app.command()
 def up(
-    name: Name = "lab",
+    name: LabName = "lab",
     like: Annotated[str, typer.Option(help="Environment to copy the topology from.")] = "production",
     scale: Annotated[
         float | None,
@@ -59,13 +59,13 @@ def up(
         grid_machines=max(int(grid), grid_machines),
         balancer=balancer,
         edges=edges,
-        listener=task(output, f"lab {name}"),
+        listener=task_listener(output, f"lab {name}"),
     )
-    _show(output, Lab(name).status(), name)
+    _show_status(output, Lab(name).status(), name)
 
 
 @app.command()
-def down(name: Name = "lab", yes: Yes = False, json: Json = False) -> None:
+def down(name: LabName = "lab", yes: Yes = False, json: Json = False) -> None:
     """Remove a lab with its nodes, network and files.
 
     Example: trivet lab down --yes
@@ -73,21 +73,21 @@ def down(name: Name = "lab", yes: Yes = False, json: Json = False) -> None:
     output = output_for(json)
     if sys.stdin.isatty() and not (yes or json):
         typer.confirm(f"Remove the lab {name} and all its data?", abort=True)
-    Lab(name).down(listener=task(output, f"lab {name} down"))
+    Lab(name).down(listener=task_listener(output, f"lab {name} down"))
     if json:
         output.data({"removed": name})
 
 
 @app.command()
-def status(name: Name = "lab", json: Json = False) -> None:
+def status(name: LabName = "lab", json: Json = False) -> None:
     """Show a lab's nodes and addresses.
 
     Example: trivet lab status
     """
-    _show(output_for(json), Lab(name).status(), name)
+    _show_status(output_for(json), Lab(name).status(), name)
 
 
-def _show(output: Output, status: LabStatus, name: str) -> None:
+def _show_status(output: Output, status: LabStatus, name: str) -> None:
     if output.json:
         output.data(asdict(status))
         return

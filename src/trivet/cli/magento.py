@@ -12,19 +12,19 @@ import typer
 from rich.table import Column, Table
 
 from trivet.api import Environment, Magento
-from trivet.api._cli import given_keys, is_production
+from trivet.api._cli import is_production, parse_keys
 from trivet.api.types import EncryptionKeys
 from trivet.cli.app_access import ApplicationName
-from trivet.cli.arguments import Env, Inner, Json
+from trivet.cli.arguments import Env, EnvOrBranch, Json
 from trivet.cli.output import Output, output_for
 from trivet.errors import InputError
-from trivet.user_input import NoTextError, value_of
+from trivet.user_input import NotUtf8Error, decode_value
 
 UNREADABLE = 1
 
 app = typer.Typer(no_args_is_help=True, help="Set the encryption key and domains of a migrated Magento.")
 
-Meant = Annotated[bool, typer.Option("--yes", "-y", help="Required for production.")]
+ConfirmProduction = Annotated[bool, typer.Option("--yes", "-y", help="Required for production.")]
 
 
 @app.command("key")
@@ -36,7 +36,7 @@ def key(
     ] = None,
     force: Annotated[bool, typer.Option("--force", help="Set keys that cannot decrypt the database.")] = False,
     application: ApplicationName = "",
-    yes: Meant = False,
+    yes: ConfirmProduction = False,
     json: Json = False,
 ) -> None:
     """Import or check Magento's encryption keys.
@@ -46,11 +46,11 @@ def key(
 
     Example: trivet magento key staging old-env.php
     """
-    keys = _keys_in(file, force=force) if file else ()
+    keys = _read_keys(file, force=force) if file else ()
     environment = Environment.load(env)
     output = output_for(json)
     if keys:
-        _need_meant(environment, "encryption key", yes=yes)
+        _require_confirmation(environment, "encryption key", yes=yes)
         result = Magento(environment, application=application).set_keys(keys, force=force)
     else:
         result = Magento(environment, application=application).check_keys()
@@ -64,10 +64,10 @@ def key(
 
 @app.command("domains")
 def domains(
-    env: Inner,
+    env: EnvOrBranch,
     moves: Annotated[list[str] | None, typer.Argument(metavar="[OLD=NEW]...", help="Host names to replace.")] = None,
     application: ApplicationName = "",
-    yes: Meant = False,
+    yes: ConfirmProduction = False,
     json: Json = False,
 ) -> None:
     """Show or replace the host names in Magento's base URLs.
@@ -80,7 +80,7 @@ def domains(
     environment = Environment.locate(env)
     output = output_for(json)
     if moves:
-        _need_meant(environment, "base URLs", yes=yes)
+        _require_confirmation(environment, "base URLs", yes=yes)
     settings = Magento(environment, application=application).domains(moves or ())
     if json:
         output.data([asdict(item) for item in settings])
@@ -95,15 +95,15 @@ def domains(
         output.print(f"next: trivet ssh {env} -- php bin/magento cache:flush")
 
 
-def _keys_in(file: Path, *, force: bool) -> tuple[str, ...]:
+def _read_keys(file: Path, *, force: bool) -> tuple[str, ...]:
     piped = str(file) == "-"
     name = "standard input" if piped else str(file)
     try:
         content = sys.stdin.buffer.read() if piped else file.read_bytes()
         # PHP files may be in any encoding, and only the keys must be text.
-        text = content.decode(errors="replace") if b"<?php" in content else value_of(content)
-        return given_keys(text, name, force=force)
-    except NoTextError as error:
+        text = content.decode(errors="replace") if b"<?php" in content else decode_value(content)
+        return parse_keys(text, name, force=force)
+    except NotUtf8Error as error:
         raise InputError(f"{name}, {error}") from error
     except OSError as error:
         # Omit the file name: the user may have passed the key itself.
@@ -112,23 +112,23 @@ def _keys_in(file: Path, *, force: bool) -> tuple[str, ...]:
         ) from error
 
 
-def _need_meant(environment: Environment, what: str, *, yes: bool) -> None:
+def _require_confirmation(environment: Environment, setting: str, *, yes: bool) -> None:
     if is_production(environment.description) and not yes:
         raise InputError(
-            f"this would change the {what} of {environment.name}, which is production", "add --yes to confirm"
+            f"this would change the {setting} of {environment.name}, which is production", "add --yes to confirm"
         )
 
 
-def _show_keys(output: Output, environment: Environment, found: EncryptionKeys) -> None:
-    summary = f"{environment.name} has {found.keys} {'key' if found.keys == 1 else 'keys'}"
-    if not found.serves:
+def _show_keys(output: Output, environment: Environment, result: EncryptionKeys) -> None:
+    summary = f"{environment.name} has {result.keys} {'key' if result.keys == 1 else 'keys'}"
+    if not result.serves:
         output.print(f"{summary} for its first deploy\nnext: trivet deploy {environment.label} DIR")
-    elif found.encrypted:
-        readable = found.encrypted - len(found.unreadable)
-        output.print(f"{summary}, and can decrypt {readable} of {found.encrypted} encrypted settings")
+    elif result.encrypted:
+        readable = result.encrypted - len(result.unreadable)
+        output.print(f"{summary}, and can decrypt {readable} of {result.encrypted} encrypted settings")
     else:
         output.print(f"{summary}, not tested: its database has no encrypted settings")
-    for name in found.unreadable:
+    for name in result.unreadable:
         output.print(f"cannot decrypt: {name}")
-    if found.kept:
-        output.print(f"the previous keys are in {found.kept}\nnext: trivet redeploy {environment.label}")
+    if result.kept:
+        output.print(f"the previous keys are in {result.kept}\nnext: trivet redeploy {environment.label}")

@@ -8,7 +8,7 @@ from typing import Annotated
 import typer
 
 from trivet.api import Environment
-from trivet.cli.arguments import Json, OnlyEnv
+from trivet.cli.arguments import DefaultEnv, Json
 from trivet.cli.output import output_for
 
 FAILED = 1
@@ -16,7 +16,7 @@ STATE_LABELS = {"taken": "accepted", "waits": "deferred", "refused": "rejected"}
 
 
 def send_test_mail(
-    env: OnlyEnv,
+    env: DefaultEnv,
     to: Annotated[str, typer.Option(metavar="ADDRESS", help="Recipient.")],
     node: Annotated[str, typer.Option(metavar="NODE", help="Only from this node.")] = "",
     json: Json = False,

@@ -19,7 +19,7 @@ from trivet.cli.commands import COMMANDS, add, add_summary, all_commands
 from trivet.cli.output import Terminal
 from trivet.cli.parsing import PlainGroup
 from trivet.errors import TrivetError
-from trivet.paths import made, state_directory
+from trivet.paths import ensure_directory, state_directory
 from trivet.version import trivet_version
 
 UNEXPECTED = 3
@@ -35,8 +35,8 @@ HELP = (
 )
 
 
-def _print_version(wanted: bool) -> None:
-    if wanted:
+def _print_version(requested: bool) -> None:
+    if requested:
         typer.echo(f"trivet {trivet_version()}")
         raise typer.Exit
 
@@ -49,7 +49,7 @@ def options(
     """Declare the global options."""
 
 
-def application(words: Sequence[str] | None = None) -> typer.Typer:
+def create_app(argv: Sequence[str] | None = None) -> typer.Typer:
     """Build the Typer app with only the commands that the arguments need, or with all of them for None."""
     app = typer.Typer(
         cls=PlainGroup,
@@ -59,11 +59,11 @@ def application(words: Sequence[str] | None = None) -> typer.Typer:
         context_settings={"help_option_names": ["-h", "--help"]},
         help=HELP,
     )
-    if words is not None and set(words) <= {"-h", "--help", "--version"}:
+    if argv is not None and set(argv) <= {"-h", "--help", "--version"}:
         for name in COMMANDS:
             add_summary(app, name)
-    elif words and words[0] in all_commands():
-        add(app, *words[:2])
+    elif argv and argv[0] in all_commands():
+        add(app, *argv[:2])
     else:
         for name in all_commands():
             add(app, name)
@@ -74,7 +74,7 @@ def __getattr__(name: str) -> typer.Typer:
     """Provide ``app``, with all commands, for the manual and the tests."""
     if name != "app":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    return application()
+    return create_app()
 
 
 @contextmanager
@@ -83,7 +83,7 @@ def report_errors() -> Iterator[None]:
     try:
         yield
     except TrivetError as error:
-        _tell(error.message, error.next_command)
+        _print_error(error.message, error.next_command)
         sys.exit(error.exit_code)
     except BrokenPipeError:
         # The reader, such as `head`, closed the pipe. Redirect stdout so that Python's final flush does not fail.
@@ -93,18 +93,18 @@ def report_errors() -> Iterator[None]:
         log = _write_log(error)
         if isinstance(error, OSError) and error.filename:
             # For example a full disk or a missing permission, which the system's message explains.
-            _tell(f"{error.filename}: {error.strerror}", f"see {log} for details")
+            _print_error(f"{error.filename}: {error.strerror}", f"see {log} for details")
         else:
             message = f"unexpected error: {type(error).__name__}: {error}"
-            _tell(message, f"this is a bug in Trivet; please report it with {log}")
+            _print_error(message, f"this is a bug in Trivet; please report it with {log}")
         sys.exit(UNEXPECTED)
 
 
-def _tell(message: str, next_command: str | None) -> None:
+def _print_error(message: str, next_command: str | None) -> None:
     terminal = Terminal(stderr=True)
-    terminal.say(("error:", "bold red"), (f" {message}", ""))
+    terminal.print_line(("error:", "bold red"), (f" {message}", ""))
     if next_command:
-        terminal.say((f"  next: {next_command}", ""))
+        terminal.print_line((f"  next: {next_command}", ""))
 
 
 def _write_log(error: Exception) -> Path:
@@ -114,7 +114,7 @@ def _write_log(error: Exception) -> Path:
     text = f"{header}: {' '.join(command)}\n{''.join(traceback.format_exception(error))}"
     name = f"{time.strftime('%Y-%m-%d-%H%M%S')}-{os.getpid()}.log"
     try:
-        log = made(state_directory() / "errors", 0o700) / name
+        log = ensure_directory(state_directory() / "errors", 0o700) / name
         log.write_text(text, encoding="utf-8")
     except (OSError, TrivetError):
         log = Path(tempfile.mkdtemp(prefix="trivet-error-")) / name
@@ -126,7 +126,7 @@ def main() -> None:
     """Run the command line."""
     with report_errors():
         # Shell completion passes the arguments in environment variables.
-        application(None if "_TRIVET_COMPLETE" in os.environ else sys.argv[1:])(standalone_mode=True)
+        create_app(None if "_TRIVET_COMPLETE" in os.environ else sys.argv[1:])(standalone_mode=True)
 
 
 if __name__ == "__main__":

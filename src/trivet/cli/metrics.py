@@ -14,10 +14,10 @@ import yaml
 
 from trivet.api import Environment, Metrics
 from trivet.cli import metrics_text as text
-from trivet.cli.arguments import Env, Json, OnlyEnv
+from trivet.cli.arguments import DefaultEnv, Env, Json
 from trivet.cli.output import Output, output_for
 from trivet.errors import InputError
-from trivet.user_input import duration
+from trivet.user_input import parse_duration
 
 Since = Annotated[str, typer.Option(metavar="DURATION", help="Period: 15m, 2h, 7d, 400d.")]
 Flame = Annotated[
@@ -34,7 +34,7 @@ class Export(StrEnum):
 
 
 def metrics(
-    env: OnlyEnv,
+    env: DefaultEnv,
     since: Since = "1h",
     route: Annotated[str, typer.Option(metavar="ROUTE", help="Show this route's profile and slow SQL.")] = "",
     flame: Flame = None,
@@ -54,7 +54,7 @@ def metrics(
             "--route, --query and --export are mutually exclusive, and --flame requires --route",
             "trivet metrics --help",
         )
-    seconds, output = int(duration(since)), output_for(json)
+    seconds, output = int(parse_duration(since)), output_for(json)
     _check_writable(flame)
     environment = Environment.load(env)
     if export is Export.GRAFANA:
@@ -70,17 +70,17 @@ def metrics(
         if result["routes"] and not (route or json):
             first = shlex.quote(result["routes"][0]["route"])
             output.print(f"next: trivet metrics {environment.label} --since {since} --route {first}")
-        _write(flame, result)
+        _write_profile(flame, result)
 
 
-def errors(env: OnlyEnv, since: Since = "1d", json: Json = False) -> None:
+def errors(env: DefaultEnv, since: Since = "1d", json: Json = False) -> None:
     """Show PHP fatal errors and Magento exceptions.
 
     Errors are grouped by class and line. Those new since the last deploy come first.
 
     Example: trivet debug errors production --since 2h
     """
-    _show(output_for(json), Environment.load(env).metrics.errors(int(duration(since))), text.errors)
+    _show(output_for(json), Environment.load(env).metrics.errors(int(parse_duration(since))), text.errors)
 
 
 def trace(
@@ -100,7 +100,7 @@ def trace(
     _show(output_for(json), result, text.request)
     if not (result["lines"] or result["requests"]):
         raise typer.Exit(1)
-    _write(flame, result)
+    _write_profile(flame, result)
 
 
 def profile(
@@ -120,14 +120,14 @@ def profile(
     _show(output, result, text.request)
     if not (flame or json):
         output.print(f"next: trivet debug trace {result['environment']} {result['id']} --flame page.svg")
-    _write(flame, result)
+    _write_profile(flame, result)
 
 
-def _show(output: Output, found: Any, as_text: text.Writer) -> None:
+def _show(output: Output, result: Any, as_text: text.Formatter) -> None:
     if output.json:
-        output.data(found)
+        output.data(result)
         return
-    for part in as_text(found):
+    for part in as_text(result):
         output.print(part)
 
 
@@ -136,12 +136,12 @@ def _check_writable(file: Path | None) -> None:
         raise InputError(f"--flame {file}: must be a file in an existing directory")
 
 
-def _write(file: Path | None, found: dict[str, Any]) -> None:
+def _write_profile(file: Path | None, result: dict[str, Any]) -> None:
     if file is None:
         return
-    if not (stacks := found["profile"]["stacks"]):
+    if not (stacks := result["profile"]["stacks"]):
         raise InputError(
-            f"{file} was not written: there is no profile", f"trivet debug profile {found['environment']} URL"
+            f"{file} was not written: there is no profile", f"trivet debug profile {result['environment']} URL"
         )
     collapsed = (f"{stack} {milliseconds}\n" for stack, milliseconds in stacks.items())
     try:

@@ -13,11 +13,11 @@ from rich.table import Table
 from trivet.api import Environment, Mounts
 from trivet.api.types import Event
 from trivet.cli.app_access import ApplicationName, NodeName
-from trivet.cli.arguments import Inner, Json, OnlyInner
+from trivet.cli.arguments import DefaultEnvOrBranch, EnvOrBranch, Json
 from trivet.cli.output import Output, output_for
-from trivet.cli.progress import event_line
+from trivet.cli.progress import format_event
 
-TOLD_EVERY_SECONDS = 2.0
+PROGRESS_INTERVAL_SECONDS = 2.0
 
 app = typer.Typer(no_args_is_help=True, help="List mounts, and download or upload their files.")
 
@@ -25,7 +25,9 @@ MountName = Annotated[str, typer.Argument(metavar="MOUNT", help="Mount path.")]
 
 
 @app.command("list")
-def list_mounts(env: OnlyInner, node: NodeName = "", application: ApplicationName = "", json: Json = False) -> None:
+def list_mounts(
+    env: DefaultEnvOrBranch, node: NodeName = "", application: ApplicationName = "", json: Json = False
+) -> None:
     """List the mounts of the active release.
 
     Example: trivet mount list production
@@ -44,7 +46,7 @@ def list_mounts(env: OnlyInner, node: NodeName = "", application: ApplicationNam
 
 @app.command("download")
 def download(
-    env: Inner,
+    env: EnvOrBranch,
     mount: MountName,
     target: Annotated[Path, typer.Argument(metavar="DIR", help="Destination. Created if missing.")],
     exclude: Annotated[
@@ -72,7 +74,7 @@ def download(
 
 @app.command("upload")
 def upload(
-    env: Inner,
+    env: EnvOrBranch,
     mount: MountName,
     source: Annotated[Path, typer.Argument(metavar="DIR", help="Source directory.")],
     exclude: Annotated[
@@ -106,11 +108,11 @@ class _Progress:
 
     def __init__(self, output: Output) -> None:
         self._output = output
-        self._number = 0
-        self._told = time.monotonic()
+        self._count = 0
+        self._printed_at = time.monotonic()
 
     def __call__(self, event: Event) -> None:
-        self._number += 1
-        if time.monotonic() - self._told > TOLD_EVERY_SECONDS:
-            self._told = time.monotonic()
-            self._output.event("progress", text=f"{self._number} files, now {event_line(event)}")
+        self._count += 1
+        if time.monotonic() - self._printed_at > PROGRESS_INTERVAL_SECONDS:
+            self._printed_at = time.monotonic()
+            self._output.event("progress", text=f"{self._count} files, now {format_event(event)}")

@@ -15,7 +15,7 @@ from rich.console import Console, ConsoleOptions, Group, RenderableType
 from rich.segment import Segment, Segments
 from rich.text import Text
 
-from trivet.text import visible
+from trivet.text import escape_controls
 
 PIPED_COLUMNS = 160
 
@@ -30,16 +30,16 @@ class Terminal(Console):
 
     def render_str(self, text: str, **options: Any) -> Text:
         """Escape control characters before Rich measures a table cell."""
-        return super().render_str(visible(text), **options)
+        return super().render_str(escape_controls(text), **options)
 
     def render(self, renderable: RenderableType, options: ConsoleOptions | None = None) -> Iterable[Segment]:
         """Escape control characters in all segments except Rich's own control segments."""
         for segment in super().render(renderable, options):
-            yield segment if segment.control else segment._replace(text=visible(segment.text))
+            yield segment if segment.control else segment._replace(text=escape_controls(segment.text))
 
-    def say(self, *parts: tuple[str, str]) -> None:
+    def print_line(self, *parts: tuple[str, str]) -> None:
         """Print one unwrapped line from (text, style) pairs. The style may be empty."""
-        segments = [Segment(visible(text), self.get_style(style) if style else None) for text, style in parts]
+        segments = [Segment(escape_controls(text), self.get_style(style) if style else None) for text, style in parts]
         self.print(Segments([*segments, Segment.line()]), soft_wrap=True)
 
 
@@ -60,17 +60,19 @@ class Output:
         sys.stdout.write(json_module.dumps(value, default=str) + "\n")
         sys.stdout.flush()
 
-    def print(self, thing: Any) -> None:
+    def print(self, content: Any) -> None:
         """Print unwrapped text or a Rich renderable."""
-        if isinstance(thing, Group):
-            for part in thing.renderables:
+        if isinstance(content, Group):
+            for part in content.renderables:
                 self.print(part)
-        elif isinstance(thing, Text):
-            self.terminal.print(Segments([*Text.assemble(thing).render(self.terminal), Segment.line()]), soft_wrap=True)
-        elif isinstance(thing, str):
-            self.terminal.say((thing, ""))
+        elif isinstance(content, Text):
+            self.terminal.print(
+                Segments([*Text.assemble(content).render(self.terminal), Segment.line()]), soft_wrap=True
+            )
+        elif isinstance(content, str):
+            self.terminal.print_line((content, ""))
         else:
-            self.terminal.print(thing)
+            self.terminal.print(content)
 
     def event(self, kind: str, /, *, style: str = "", **values: Any) -> None:
         """Print an event as a JSON line, or as a progress line in ``style`` with the elapsed time."""
@@ -80,12 +82,12 @@ class Output:
         self.show_running("")
         elapsed = int(time.monotonic() - self._started)
         text = values.get("text") or " ".join(f"{value}" for value in values.values())
-        self._err.say((f"{elapsed // 60:3d}:{elapsed % 60:02d}", "dim"), (f"  {text}", style))
+        self._err.print_line((f"{elapsed // 60:3d}:{elapsed % 60:02d}", "dim"), (f"  {text}", style))
 
     def show_running(self, text: str) -> None:
         """On a terminal, show a status line that the next output replaces. An empty text clears it."""
         if self._err.is_terminal and not self._err.is_dumb_terminal and (text or self._is_running_shown):
-            self._err.file.write(f"\r\x1b[K{visible(text)[: self._err.width - 1]}")
+            self._err.file.write(f"\r\x1b[K{escape_controls(text)[: self._err.width - 1]}")
             self._err.file.flush()
             self._is_running_shown = bool(text)
 

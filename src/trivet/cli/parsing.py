@@ -46,7 +46,7 @@ class PlainGroup(TyperGroup):
         return _without_flag_types(super().get_params(ctx))
 
 
-class TakesNegativeNumbers(PlainCommand):
+class NegativeNumberCommand(PlainCommand):
     """A command for which ``-1`` is an argument. All its options must be flags."""
 
     def parse_args(self, ctx: Any, args: list[str]) -> list[str]:

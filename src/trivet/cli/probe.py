@@ -10,11 +10,11 @@ from typing import Annotated, TypeVar
 import typer
 
 from trivet.api import Environment, measure_capacity, measured, reported, run_probe
-from trivet.api._cli import CONTRACTS, DEFAULT_CONTRACT, PAGES, REQUEST_TIMEOUT_SECONDS, contract_named, mix_of
+from trivet.api._cli import CONTRACTS, DEFAULT_CONTRACT, PAGES, REQUEST_TIMEOUT_SECONDS, get_workload, resolve_mix
 from trivet.api.types import Capacity, CapacityStep, Event, Listener, ProbeProgress, ProbeReport, ProbeSettings
 from trivet.cli.arguments import Json
 from trivet.cli.output import Output, output_for
-from trivet.cli.progress import event_line
+from trivet.cli.progress import format_event
 from trivet.errors import InputError
 
 FAILED = 1
@@ -26,7 +26,7 @@ ProbeRate = Annotated[
         help="Send RATE requests/s during the change. May place real orders.",
     ),
 ]
-ProbeContract = Annotated[
+ProbeWorkload = Annotated[
     str | None,
     typer.Option(
         "--workload",
@@ -52,12 +52,12 @@ class ProbeOptions:
 
     def __post_init__(self) -> None:
         if self.contract is not None:
-            contract_named(self.contract)
+            get_workload(self.contract)
 
     def __bool__(self) -> bool:
         return bool(self.rate)
 
-    def question(self, environment: Environment, question: str) -> str:
+    def with_order_warning(self, environment: Environment, question: str) -> str:
         """Return the confirmation prompt, with a warning if the probe will place orders."""
         if not self or (self.contract or environment.description.probe_contract) == PAGES.name:
             return question
@@ -106,12 +106,12 @@ def probe(
         insecure=insecure,
         verify_urls=tuple(url for url in verify.split(",") if url),
         contract=contract,
-        weights=mix_of(mix, contract),
+        weights=resolve_mix(mix, contract),
     )
     if cores and not capacity:
         raise InputError("--cores requires --capacity", "add --capacity, or omit --cores")
     if capacity:
-        raise typer.Exit(0 if _capacity(settings, cores, output).best else FAILED)
+        raise typer.Exit(0 if _run_capacity_test(settings, cores, output).best else FAILED)
     report = run_probe(settings, listener=live_progress(output))
     if json:
         output.data(report.to_json())
@@ -127,12 +127,12 @@ def live_progress(output: Output) -> Listener:
         if isinstance(event, ProbeProgress):
             output.event("live", text=f"{event.requests} requests, {event.failures} failed, p99 {event.p99_ms} ms")
         else:
-            output.event("stopping", text=event_line(event))
+            output.event("stopping", text=format_event(event))
 
     return show
 
 
-def _capacity(settings: ProbeSettings, cores: float | None, output: Output) -> Capacity:
+def _run_capacity_test(settings: ProbeSettings, cores: float | None, output: Output) -> Capacity:
     def print_step(step: CapacityStep) -> None:
         summary = f"{step.failures} of {step.requests} failed, p95 {step.p95_ms:.0f} ms"
         output.event("step", text=f"{step.rate:.1f} requests/s {'passed' if step.passed else 'failed'}: {summary}")
@@ -149,7 +149,7 @@ def _capacity(settings: ProbeSettings, cores: float | None, output: Output) -> C
     return capacity
 
 
-def beside_probe(
+def run_with_probe(
     environment: Environment,
     output: Output,
     probe: ProbeOptions,
@@ -175,15 +175,15 @@ def beside_probe(
         contract=probe.contract,
         patience=probe.patience,
         listener=listener,
-        partial=lambda partial_report: show_figures(output, partial_report),
+        partial=lambda partial_report: show_probe_result(output, partial_report),
     )
     show(output, result)
-    show_figures(output, report)
+    show_probe_result(output, report)
     if not report.ok:
         raise typer.Exit(FAILED)
 
 
-def show_figures(output: Output, report: ProbeReport) -> None:
+def show_probe_result(output: Output, report: ProbeReport) -> None:
     """Print the report of a probe that ran during a change, as text or as the JSON event ``probe report``."""
     if output.json:
         output.data({"event": "probe report", **report.to_json()})
@@ -194,7 +194,7 @@ def show_figures(output: Output, report: ProbeReport) -> None:
 def show_report(output: Output, report: ProbeReport) -> None:
     """Print a probe report as text."""
     total = report.total
-    output.print(f"requests {total.requests}   failed {total.failures}   {_kinds(total.failures_by_kind)}")
+    output.print(f"requests {total.requests}   failed {total.failures}   {_format_counts(total.failures_by_kind)}")
     output.print(f"longest gap {report.longest_gap.seconds:.2f} s")
     for phase, statistics in report.phases.items():
         latency = statistics.latency_ms
@@ -219,5 +219,5 @@ def show_report(output: Output, report: ProbeReport) -> None:
         )
 
 
-def _kinds(kinds: dict[str, int]) -> str:
+def _format_counts(kinds: dict[str, int]) -> str:
     return "".join(f"{kind}: {count}  " for kind, count in kinds.items())

@@ -23,34 +23,34 @@ from trivet.cli.output import Output
 from trivet.model.labels import label
 
 
-def tell(output: Output, event: Event) -> None:
+def print_event(output: Output, event: Event) -> None:
     if output.json:
         values = event.to_dict()
         output.event(values.pop("event"), **values)
     else:
-        output.event(event.kind, text=event_line(event))
+        output.event(event.kind, text=format_event(event))
 
 
-def lines(output: Output, kind: str) -> Listener:
+def log_listener(output: Output, kind: str) -> Listener:
     """Return a listener that prints each log line as an event of this kind."""
-    return lambda event: output.event(kind, text=event_line(event))
+    return lambda event: output.event(kind, text=format_event(event))
 
 
-def task(output: Output, name: str) -> Listener:
+def task_listener(output: Output, name: str) -> Listener:
     """Return a listener that prints each log line as progress of a named task."""
-    return lambda event: output.event("progress", task=name, text=f"{name}: {event_line(event)}")
+    return lambda event: output.event("progress", task=name, text=f"{name}: {format_event(event)}")
 
 
-def event_line(event: Event) -> str:
+def format_event(event: Event) -> str:
     match event:
         case RunStarted():
             return f"{event.summary}; journal {event.journal}"
         case Replanned():
             return f"replanned: {event.reason}"
         case StepStarted():
-            return f"{_of(event.node)}{label(event.step)} …"
+            return f"{_node_prefix(event.node)}{label(event.step)} …"
         case StepEnded():
-            return f"{_of(event.node)}{label(event.step)} done in {event.seconds:.1f} s"
+            return f"{_node_prefix(event.node)}{label(event.step)} done in {event.seconds:.1f} s"
         case Progressed():
             return f"{event.node}:   {event.text}"
         case ProbeStarted():
@@ -67,5 +67,5 @@ def event_line(event: Event) -> str:
     return event.kind
 
 
-def _of(node: str | None) -> str:
+def _node_prefix(node: str | None) -> str:
     return f"{node}: " if node else ""

@@ -14,9 +14,9 @@ from rich.text import Text
 
 from trivet import model
 from trivet.api import Grid, Project, ProjectFinding, check_project, init_project, load_environment, recipe_files
-from trivet.api._cli import own_environment
+from trivet.api._cli import load_user_environment
 from trivet.cli.arguments import Json
-from trivet.cli.grid_proxy import done_there
+from trivet.cli.grid_proxy import forward_to_grid
 from trivet.cli.output import output_for
 
 app = typer.Typer(no_args_is_help=True, help="Check a repository, write its project files, or show its webhook.")
@@ -39,7 +39,7 @@ def webhook(
 
     Example: trivet project webhook production
     """
-    done_there("", name)
+    forward_to_grid("", name)
     settings = Grid(name).webhook()
     output = output_for(json)
     if json:
@@ -74,12 +74,12 @@ def check(
 
     Example: trivet project check ~/project --environment shop
     """
-    checked = check_project(directory, environment=_environment(context, environment), domains=domain or ())
+    checked = check_project(directory, environment=_resolve_environment(context, environment), domains=domain or ())
     output = output_for(json)
     if json:
         output.data(checked.to_dict())
     else:
-        output.print(shown(checked))
+        output.print(format_project(checked))
     raise typer.Exit(0 if checked.ok else 2)
 
 
@@ -112,41 +112,42 @@ def init(
         output.print(Text(f"wrote {', '.join(written)} in {directory}\nnext: commit them"))
 
 
-def _environment(context: typer.Context, name: str) -> str | model.Environment:
+def _resolve_environment(context: typer.Context, name: str) -> str | model.Environment:
     """Look up an inventory only if the user passed ``--environment``."""
     source = context.get_parameter_source("environment")
-    return name if source is None or source.name == "DEFAULT" else own_environment(name)
+    return name if source is None or source.name == "DEFAULT" else load_user_environment(name)
 
 
-def shown(checked: Project) -> Group:
+def format_project(checked: Project) -> Group:
     """Format the findings, the project's contents, and a last line that accepts or rejects it."""
     findings = [
-        *_lines(checked.errors, "error", "bold red"),
-        *_lines(checked.warnings, "warning", "yellow"),
-        *_lines(checked.notes, "note", "dim"),
+        *_format_findings(checked.errors, "error", "bold red"),
+        *_format_findings(checked.warnings, "warning", "yellow"),
+        *_format_findings(checked.notes, "note", "dim"),
     ]
     if not checked.ok:
         return Group(
-            *findings, Text(f"rejected: {_count(checked.errors, 'error')}; nothing was changed", style="bold red")
+            *findings,
+            Text(f"rejected: {_format_count(checked.errors, 'error')}; nothing was changed", style="bold red"),
         )
-    summary = f"accepted: {_count(checked.warnings, 'warning')}" if checked.warnings else "accepted"
-    return Group(*findings, _contents(checked), Text(summary, style="green"))
+    summary = f"accepted: {_format_count(checked.warnings, 'warning')}" if checked.warnings else "accepted"
+    return Group(*findings, _contents_table(checked), Text(summary, style="green"))
 
 
-def _count(findings: tuple[ProjectFinding, ...], word: str) -> str:
-    return f"{len(findings)} {word}{'s' if len(findings) != 1 else ''}"
+def _format_count(findings: tuple[ProjectFinding, ...], noun: str) -> str:
+    return f"{len(findings)} {noun}{'s' if len(findings) != 1 else ''}"
 
 
-def _lines(findings: Iterable[ProjectFinding], word: str, style: str) -> list[Text]:
+def _format_findings(findings: Iterable[ProjectFinding], severity: str, style: str) -> list[Text]:
     lines = []
     for finding in findings:
         location = f"{finding.file}:{finding.line}" if finding.line else finding.file
         key = f" {finding.key}:" if finding.key else ""
-        lines.append(Text.assemble((f"{word}: ", style), f"{location}:{key} {finding.message}"))
+        lines.append(Text.assemble((f"{severity}: ", style), f"{location}:{key} {finding.message}"))
     return lines
 
 
-def _contents(checked: Project) -> Table:
+def _contents_table(checked: Project) -> Table:
     table = Table("type", "name", "", box=None, pad_edge=False)
     for application in checked.applications:
         table.add_row(

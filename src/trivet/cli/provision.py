@@ -13,20 +13,27 @@ import typer
 from rich.table import Table
 
 from trivet.api import Environment, ProviderCatalog
-from trivet.api._cli import begun, check_request, checked_token, has_token, is_taken, keep_access
+from trivet.api._cli import (
+    check_request,
+    has_token,
+    is_path_in_use,
+    load_existing_inventory,
+    store_credentials,
+    validate_token,
+)
 from trivet.api.types import InventoryRequest, Price, ProvisionRequest
 from trivet.cli.converge import converge_environment
 from trivet.cli.output import Output
-from trivet.cli.progress import task
+from trivet.cli.progress import task_listener
 from trivet.errors import InputError, TrivetError
-from trivet.user_input import secret_line
+from trivet.user_input import read_secret_line
 
 TOKEN_VARIABLE = "HCLOUD_TOKEN"
 INTERRUPTED = 130
 
 
 @dataclass(frozen=True, slots=True)
-class Order:
+class ProvisionCommand:
     """One run of the command.
 
     Attributes:
@@ -42,11 +49,11 @@ class Order:
     plan: bool
     yes: bool
 
-    def carry_out(
+    def run(
         self,
-        given: InventoryRequest,
-        completed: Callable[[], InventoryRequest],
-        password: Callable[[InventoryRequest], str],
+        request: InventoryRequest,
+        complete_request: Callable[[], InventoryRequest],
+        read_password: Callable[[InventoryRequest], str],
     ) -> None:
         """Create the inventory and the machines, and converge them. An existing directory resumes an earlier run.
 
@@ -59,11 +66,11 @@ class Order:
         token = os.environ.pop(TOKEN_VARIABLE, "")
         if not (self.asks or self.plan or self.yes):
             raise InputError("cannot prompt to confirm the price: add --yes, or --plan to show it")
-        check_request(given, self.wish)
-        if is_taken(self.folder):
-            environment = self._taken_up(given, token)
+        check_request(request, self.wish)
+        if is_path_in_use(self.folder):
+            environment = self._resume_inventory(request, token)
         else:
-            environment = self._written(completed(), token, password)
+            environment = self._create_inventory(complete_request(), token, read_password)
         hint = f"resume with trivet init {self.folder} --provider hetzner, or end billing: trivet destroy {self.folder}"
         try:
             self._set_up(environment)
@@ -74,47 +81,47 @@ class Order:
             error.next_command = f"{error.next_command}; then {hint}" if error.next_command else hint
             raise
 
-    def _written(
-        self, answers: InventoryRequest, token: str, password: Callable[[InventoryRequest], str]
+    def _create_inventory(
+        self, request: InventoryRequest, token: str, read_password: Callable[[InventoryRequest], str]
     ) -> Environment:
         """Write a new inventory after the price is accepted."""
-        check_request(answers, self.wish)
+        check_request(request, self.wish)
         if not (self.asks or self.wish.location):
             raise InputError("--location is required in non-interactive mode", "trivet init --help")
-        token = self._token(token)
-        catalog = ProviderCatalog(token, self._tell)
+        token = self._read_token(token)
+        catalog = ProviderCatalog(token, self._print_progress)
         location = self.wish.location
         if not location:
             locations = ", ".join(f"{name} ({city})" for name, city in catalog.locations().items())
             location = typer.prompt(f"Location: {locations}").strip()
-        offer = catalog.offer(answers, replace(self.wish, location=location))
-        self._agree(offer.price, offer.things)
-        return Environment(offer.accept(self.folder, token, mail_password=password(answers)))
+        offer = catalog.offer(request, replace(self.wish, location=location))
+        self._confirm_price(offer.price, offer.things)
+        return Environment(offer.accept(self.folder, token, mail_password=read_password(request)))
 
-    def _taken_up(self, given: InventoryRequest, token: str) -> Environment:
+    def _resume_inventory(self, request: InventoryRequest, token: str) -> Environment:
         """Load the inventory of an earlier run, and confirm the price again."""
-        description = begun(self.folder, given, self.wish)
+        description = load_existing_inventory(self.folder, request, self.wish)
         if not self.plan:
-            keep_access(description, "" if has_token(description) else self._token(token))
+            store_credentials(description, "" if has_token(description) else self._read_token(token))
         environment = Environment(description)
-        self._agree(*environment.provider_price(listener=task(self.output, "hetzner")))
+        self._confirm_price(*environment.provider_price(listener=task_listener(self.output, "hetzner")))
         return environment
 
-    def _token(self, given: str) -> str:
-        if given:
-            return checked_token(given, f"${TOKEN_VARIABLE}")
+    def _read_token(self, from_environment: str) -> str:
+        if from_environment:
+            return validate_token(from_environment, f"${TOKEN_VARIABLE}")
         if self.asks:
-            return checked_token(typer.prompt("Hetzner API token", hide_input=True), "the input")
+            return validate_token(typer.prompt("Hetzner API token", hide_input=True), "the input")
         if sys.stdin.isatty():
             raise InputError(f"cannot prompt for the API token: set ${TOKEN_VARIABLE}")
-        return checked_token(secret_line(sys.stdin.buffer), f"${TOKEN_VARIABLE} is not set, and standard input")
+        return validate_token(read_secret_line(sys.stdin.buffer), f"${TOKEN_VARIABLE} is not set, and standard input")
 
-    def _agree(self, price: Price, things: list[str]) -> None:
+    def _confirm_price(self, price: Price, resources: list[str]) -> None:
         """Print the price and the resources to create, then prompt. With ``--plan``, exit instead."""
         if self.output.json:
             items = [{"count": i.count, "what": i.what, "net": i.net, "gross": i.gross} for i in price.items]
             monthly = {"currency": price.currency, "net": price.net, "gross": price.gross, "items": items}
-            self.output.event("plan", environment=self.folder.absolute().name, monthly=monthly, things=things)
+            self.output.event("plan", environment=self.folder.absolute().name, monthly=monthly, things=resources)
         else:
             table = Table(
                 "", "resource", "without VAT", "with VAT", title=f"{price.currency} per month, at Hetzner's list prices"
@@ -123,16 +130,16 @@ class Order:
                 table.add_row(str(item.count), item.what, str(item.net), str(item.gross))
             table.add_row("", "total, excluding extra traffic", str(price.net), str(price.gross), style="bold")
             self.output.print(table)
-            self.output.print(f"to create: {', '.join(things) or 'nothing; all resources exist'}")
+            self.output.print(f"to create: {', '.join(resources) or 'nothing; all resources exist'}")
         if self.plan:
             raise typer.Exit
         if not self.yes:
             typer.confirm(f"Continue, for {price.gross} {price.currency} per month?", abort=True)
 
     def _set_up(self, environment: Environment) -> None:
-        environment.create_machines(listener=task(self.output, "hetzner"))
+        environment.create_machines(listener=task_listener(self.output, "hetzner"))
         converge_environment(environment, self.output)
-        environment.wait_for_balancer(listener=task(self.output, "hetzner"))
+        environment.wait_for_balancer(listener=task_listener(self.output, "hetzner"))
         inventory = environment.description
         # Without a role, the application has no code until its first deploy.
         has_application = bool(inventory.application and inventory.application.role)
@@ -147,5 +154,5 @@ class Order:
         self.output.print(f"point {', '.join(inventory.domains)} there, and back up what {self.folder}/README.md lists")
         self.output.print(f"next: trivet {'status' if has_application else 'deploy'} {self.folder}")
 
-    def _tell(self, words: str) -> None:
-        self.output.event("progress", task="hetzner", text=f"hetzner: {words}")
+    def _print_progress(self, text: str) -> None:
+        self.output.event("progress", task="hetzner", text=f"hetzner: {text}")

@@ -9,18 +9,18 @@ import typer
 from rich.table import Table
 
 from trivet.api import Environment
-from trivet.api._cli import refuse
+from trivet.api._cli import raise_if_refused
 from trivet.api.types import RestorePlan, RestoreReport, RestoreRequest
-from trivet.cli.arguments import Json, OnlyEnv, Yes
+from trivet.cli.arguments import DefaultEnv, Json, Yes
 from trivet.cli.change import PlanOnly, show_refusals
 from trivet.cli.output import Output, output_for
-from trivet.cli.progress import tell
+from trivet.cli.progress import print_event
 from trivet.errors import InputError, TrivetError
 from trivet.model.labels import label
 
 
 def restore(
-    env: OnlyEnv,
+    env: DefaultEnv,
     backup: Annotated[str, typer.Option(metavar="ID", help="Default: the newest.")] = "",
     to: Annotated[
         str,
@@ -63,27 +63,27 @@ def restore(
         _show_plan(output, plan)
     if plan_only:
         return
-    refuse(plan)
+    raise_if_refused(plan)
     if not yes:
         typer.confirm("Proceed?", abort=True)
-    _show(output, environment.restore(plan, listener=lambda event: tell(output, event)))
+    _show_result(output, environment.restore(plan, listener=lambda event: print_event(output, event)))
 
 
-def _show_plan(output: Output, made: RestorePlan) -> None:
+def _show_plan(output: Output, plan: RestorePlan) -> None:
     if output.json:
-        output.data(made.to_dict())
+        output.data(plan.to_dict())
         return
-    verification = "verified" if made.backup.proven else "not verified: see `trivet backup verify`"
-    output.print(f"{made.environment}: {made.purpose}, from backup {made.backup.id} ({verification}):")
-    for name, description in made.steps.items():
+    verification = "verified" if plan.backup.proven else "not verified: see `trivet backup verify`"
+    output.print(f"{plan.environment}: {plan.purpose}, from backup {plan.backup.id} ({verification}):")
+    for name, description in plan.steps.items():
         output.print(f"  {label(name):<15} {description}")
-    output.print(f"customer impact: {made.customers}")
-    if made.kept:
-        output.print(f"replaced data will be kept: {made.kept}")
-    show_refusals(output, made.refusals)
+    output.print(f"customer impact: {plan.customers}")
+    if plan.kept:
+        output.print(f"replaced data will be kept: {plan.kept}")
+    show_refusals(output, plan.refusals)
 
 
-def _show(output: Output, report: RestoreReport) -> None:
+def _show_result(output: Output, report: RestoreReport) -> None:
     if output.json:
         output.data({"event": "done", **report.to_dict()})
     else:

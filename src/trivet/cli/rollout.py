@@ -11,10 +11,10 @@ from rich.table import Table
 
 from trivet.api import Environment
 from trivet.api.types import Rotations
-from trivet.cli.arguments import Json, OnlyEnv, Yes
-from trivet.cli.change import run, stoppable
+from trivet.cli.arguments import DefaultEnv, Json, Yes
+from trivet.cli.change import run_rollout, stop_on_signals
 from trivet.cli.output import Output, output_for
-from trivet.cli.probe import ProbeContract, ProbeOptions, ProbeRate
+from trivet.cli.probe import ProbeOptions, ProbeRate, ProbeWorkload
 from trivet.errors import InputError, LeaseHeld
 from trivet.model.labels import label
 
@@ -24,11 +24,11 @@ app = typer.Typer(
     "The journal is stored on the nodes, so any operator can resume a rollout.",
 )
 
-NOT_OVER = 1
+UNFINISHED = 1
 
 
 @app.command()
-def status(env: OnlyEnv, json: Json = False) -> None:
+def status(env: DefaultEnv, json: Json = False) -> None:
     """Show the unfinished rollout, or the last one.
 
     Exits with 1 if it is unfinished.
@@ -42,12 +42,12 @@ def status(env: OnlyEnv, json: Json = False) -> None:
     elif not rollout:
         output.print("no rollouts yet")
     else:
-        _show(output, env, rollout)
-    raise typer.Exit(NOT_OVER if rollout.get("state") in ("running", "halted") else 0)
+        _show_status(output, env, rollout)
+    raise typer.Exit(UNFINISHED if rollout.get("state") in ("running", "halted") else 0)
 
 
 @app.command()
-def history(env: OnlyEnv, json: Json = False) -> None:
+def history(env: DefaultEnv, json: Json = False) -> None:
     """List past rollouts, newest first.
 
     Example: trivet rollout history production
@@ -61,7 +61,7 @@ def history(env: OnlyEnv, json: Json = False) -> None:
     for item in rollouts:
         seconds = f"{item['last'] - item['began']:.0f}" if item["began"] else ""
         table.add_row(
-            _moment(item["began"]),
+            _format_time(item["began"]),
             item["change"].get("summary", "?"),
             label(item["state"]),
             seconds,
@@ -73,7 +73,7 @@ def history(env: OnlyEnv, json: Json = False) -> None:
 
 @app.command()
 def report(
-    env: OnlyEnv,
+    env: DefaultEnv,
     journal: Annotated[str, typer.Option(help="Journal ID. Default: the last rollout.")] = "",
     json: Json = False,
 ) -> None:
@@ -93,10 +93,10 @@ def report(
 
 @app.command()
 def resume(
-    env: OnlyEnv,
+    env: DefaultEnv,
     _yes: Annotated[bool, typer.Option("--yes", "-y", help="Ignored: resume never prompts.")] = False,
     probe: ProbeRate = 0.0,
-    contract: ProbeContract = None,
+    contract: ProbeWorkload = None,
     json: Json = False,
 ) -> None:
     """Resume the unfinished rollout.
@@ -110,12 +110,12 @@ def resume(
     with environment.rotations() as rotations:
         # Fail before the probe places orders.
         rotations.check_open()
-        with stoppable(output) as stop:
-            run(environment, output, rotations, Rotations.resume, stop, ProbeOptions(probe, contract))
+        with stop_on_signals(output) as stop:
+            run_rollout(environment, output, rotations, Rotations.resume, stop, ProbeOptions(probe, contract))
 
 
 @app.command()
-def abort(env: OnlyEnv, yes: Yes = False, json: Json = False) -> None:
+def abort(env: DefaultEnv, yes: Yes = False, json: Json = False) -> None:
     """Abort the rollout and return the current node to service as it is.
 
     If the rollout is still running, this asks it to stop and exits with 1. Run it again once it has stopped.
@@ -126,7 +126,7 @@ def abort(env: OnlyEnv, yes: Yes = False, json: Json = False) -> None:
     environment = Environment.load(env)
     with environment.rotations() as rotations:
         rotations.check_open()
-        _ask(output, yes, "Abort the rollout, and return the current node to service as it is?")
+        _confirm(output, yes, "Abort the rollout, and return the current node to service as it is?")
         _abort(environment, output, rotations)
 
 
@@ -138,18 +138,18 @@ def _abort(environment: Environment, output: Output, rotations: Rotations) -> No
         name = rotations.request_stop()
         output.event("stopping", text=f"asked {holder} to stop {name} at the next safe point")
     try:
-        with stoppable(output) as stop:
-            run(environment, output, rotations, Rotations.abort, stop)
+        with stop_on_signals(output) as stop:
+            run_rollout(environment, output, rotations, Rotations.abort, stop)
     except LeaseHeld:
         if not held_by_rollout:
             raise
         output.event("stopping", text="the rollout is still running: run abort again once it has stopped")
-        raise typer.Exit(NOT_OVER) from None
+        raise typer.Exit(UNFINISHED) from None
 
 
 @app.command()
 def rollback(
-    env: OnlyEnv, yes: Yes = False, probe: ProbeRate = 0.0, contract: ProbeContract = None, json: Json = False
+    env: DefaultEnv, yes: Yes = False, probe: ProbeRate = 0.0, contract: ProbeWorkload = None, json: Json = False
 ) -> None:
     """Roll back the unfinished rollout on every node that it changed.
 
@@ -162,12 +162,14 @@ def rollback(
     with environment.rotations() as rotations:
         rotations.check_open()
         probe_options = ProbeOptions(probe, contract)
-        _ask(output, yes, probe_options.question(environment, "Roll back every node that the rollout changed?"))
-        with stoppable(output) as stop:
-            run(environment, output, rotations, Rotations.rollback, stop, probe_options)
+        _confirm(
+            output, yes, probe_options.with_order_warning(environment, "Roll back every node that the rollout changed?")
+        )
+        with stop_on_signals(output) as stop:
+            run_rollout(environment, output, rotations, Rotations.rollback, stop, probe_options)
 
 
-def _ask(output: Output, yes: bool, question: str) -> None:
+def _confirm(output: Output, yes: bool, question: str) -> None:
     if yes:
         return
     if output.json:
@@ -175,26 +177,28 @@ def _ask(output: Output, yes: bool, question: str) -> None:
     typer.confirm(question, abort=True)
 
 
-def _show(output: Output, env: str, found: dict[str, Any]) -> None:
-    output.print(f"{found['change'].get('summary', '?')}: {label(found['state'])}")
-    output.print(f"  journal {found['id']}, started {_moment(found['began'])} UTC, last run by {found['owner']}")
-    output.print(f"  finished: {', '.join(found['finished']) or 'no node'}")
-    if found["current"]:
-        output.print(f"  current:  {found['current']}, step {label(found['step'])}")
-    if found["remaining"]:
-        output.print(f"  pending:  {', '.join(found['remaining'])}")
-    errors = [line["error"] for line in found["lines"] if line["kind"] in ("failed", "halted")]
-    if found["state"] == "halted" and errors:
+def _show_status(output: Output, env: str, rollout: dict[str, Any]) -> None:
+    output.print(f"{rollout['change'].get('summary', '?')}: {label(rollout['state'])}")
+    output.print(
+        f"  journal {rollout['id']}, started {_format_time(rollout['began'])} UTC, last run by {rollout['owner']}"
+    )
+    output.print(f"  finished: {', '.join(rollout['finished']) or 'no node'}")
+    if rollout["current"]:
+        output.print(f"  current:  {rollout['current']}, step {label(rollout['step'])}")
+    if rollout["remaining"]:
+        output.print(f"  pending:  {', '.join(rollout['remaining'])}")
+    errors = [line["error"] for line in rollout["lines"] if line["kind"] in ("failed", "halted")]
+    if rollout["state"] == "halted" and errors:
         output.print(f"  halted:   {errors[-1]}")
-    if found["held_by"]:
-        output.print(f"  lease:    {found['held_by']}")
-    elif found["state"] in ("running", "halted"):
-        if found["state"] == "running":
+    if rollout["held_by"]:
+        output.print(f"  lease:    {rollout['held_by']}")
+    elif rollout["state"] in ("running", "halted"):
+        if rollout["state"] == "running":
             output.print("  the lease is not held: the process that ran the rollout has exited")
         # Scaling is resumed with its own command.
-        resume_command = found["change"].get("command")
+        resume_command = rollout["change"].get("command")
         output.print(f"  next:     {resume_command or f'trivet rollout resume {env}   (or rollback, or abort)'}")
 
 
-def _moment(at: float | None) -> str:
+def _format_time(at: float | None) -> str:
     return time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(at)) if at else "unknown"

@@ -34,7 +34,7 @@ def runs(
     output = output_for(json)
     environment = Environment.load(env)
     if id is not None:
-        _show_one(output, environment.run_details(id))
+        _show_run(output, environment.run_details(id))
         return
     summaries = environment.runs(limit)
     if json:
@@ -42,31 +42,31 @@ def runs(
     elif not summaries:
         output.print(f"{environment.name}: no runs yet")
     else:
-        output.print(_table(summaries))
+        output.print(_runs_table(summaries))
 
 
-def _table(found: tuple[RunSummary, ...]) -> Table:
+def _runs_table(summaries: tuple[RunSummary, ...]) -> Table:
     table = Table()
     for column in ("started (UTC)", "operation", "state"):
         table.add_column(column, overflow="fold")
     table.add_column("seconds", justify="right")
     table.add_column("owner", overflow="fold")
     # Never truncate or wrap the ID: users copy it into the next command.
-    table.add_column("id", no_wrap=True, min_width=max(len(item.id) for item in found))
-    for item in found:
+    table.add_column("id", no_wrap=True, min_width=max(len(item.id) for item in summaries))
+    for item in summaries:
         seconds = "" if item.seconds is None else f"{item.seconds:.0f}"
-        cells = (_moment(item.began), item.what, label(item.state), seconds, item.owner, item.id)
+        cells = (_format_time(item.began), item.what, label(item.state), seconds, item.owner, item.id)
         table.add_row(*map(Text, cells))
     return table
 
 
-def _show_one(output: Output, run: RunDetails) -> None:
+def _show_run(output: Output, run: RunDetails) -> None:
     if output.json:
         output.data(run.to_dict())
         return
     item = run.summary
     output.print(Text(f"{item.what}: {label(item.state)}"))
-    output.print(Text(f"  started {_moment(item.began)} UTC, run by {item.owner}"))
+    output.print(Text(f"  started {_format_time(item.began)} UTC, run by {item.owner}"))
     if item.seconds is not None:
         output.print(f"  took {item.seconds:.0f} s")
     if item.error:
@@ -75,14 +75,14 @@ def _show_one(output: Output, run: RunDetails) -> None:
         output.print(Text(f"  result: {json_module.dumps(item.result)}"))
     for line in run.lines:
         if line["kind"] in ("begin", "end", "failed", "resumed", "halted"):
-            output.print(Text(f"  {_moment(line['at'])}  {_step(line)}"))
+            output.print(Text(f"  {_format_time(line['at'])}  {_format_step(line)}"))
 
 
-def _step(line: dict[str, object]) -> str:
+def _format_step(line: dict[str, object]) -> str:
     step = label(str(line.get("step") or ""))
     parts = [str(part) for part in (line["kind"], line.get("node"), step, line.get("error")) if part]
     return " ".join([*parts, *([f"in {line['seconds']} s"] if line["kind"] == "end" else [])])
 
 
-def _moment(at: float | None) -> str:
+def _format_time(at: float | None) -> str:
     return time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(at)) if at else "unknown"

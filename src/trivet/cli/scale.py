@@ -11,19 +11,19 @@ import typer
 from rich.table import Table
 
 from trivet.api import Environment
-from trivet.api._cli import SCALING_STEPS, machine_of, refuse
+from trivet.api._cli import SCALING_STEPS, machine_of, raise_if_refused
 from trivet.api.types import ScalePlan, ScaleReport
-from trivet.cli.arguments import Json, OnlyEnv, Yes
-from trivet.cli.change import REFUSED, PlanOnly, show_refusals, stoppable
+from trivet.cli.arguments import DefaultEnv, Json, Yes
+from trivet.cli.change import REFUSED, PlanOnly, show_refusals, stop_on_signals
 from trivet.cli.output import Output, output_for
-from trivet.cli.probe import ProbeContract, ProbeOptions, ProbeRate, beside_probe
-from trivet.cli.progress import tell
+from trivet.cli.probe import ProbeOptions, ProbeRate, ProbeWorkload, run_with_probe
+from trivet.cli.progress import print_event
 from trivet.errors import InputError
 from trivet.model.labels import label
 
 
 def scale_out(
-    env: OnlyEnv,
+    env: DefaultEnv,
     web: Annotated[int, typer.Option(help="Number of web nodes to add.")],
     size: Annotated[
         str | None,
@@ -39,7 +39,7 @@ def scale_out(
     plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
-    contract: ProbeContract = None,
+    contract: ProbeWorkload = None,
     json: Json = False,
 ) -> None:
     """Add web nodes (nginx and PHP-FPM) without downtime.
@@ -49,7 +49,7 @@ def scale_out(
 
     Example: trivet web scale-out production --web 2 --plan
     """
-    hosts = _given(host or [])
+    hosts = _parse_hosts(host or [])
     output = output_for(json)
     environment = Environment.load(env)
     make_plan = partial(environment.plan_scale_out, web, size=size, hosts=hosts)
@@ -58,12 +58,12 @@ def scale_out(
 
 
 def scale_in(
-    env: OnlyEnv,
+    env: DefaultEnv,
     web: Annotated[int, typer.Option(help="Number of web nodes to remove, newest first.")],
     plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
-    contract: ProbeContract = None,
+    contract: ProbeWorkload = None,
     json: Json = False,
 ) -> None:
     """Drain and remove web nodes without downtime.
@@ -79,7 +79,7 @@ def scale_in(
     _run(environment, output, make_plan, apply, plan=plan, yes=yes, probe=ProbeOptions(probe, contract))
 
 
-def _given(hosts: list[str]) -> dict[str, str]:
+def _parse_hosts(hosts: list[str]) -> dict[str, str]:
     """Parse ``NAME=ADDRESS`` values into addresses by name."""
     addresses: dict[str, str] = {}
     for text in hosts:
@@ -105,22 +105,22 @@ def _run(
     """Show the plan, prompt, scale, and print the result."""
     if output.json and not (plan or yes):
         raise InputError("--json disables prompts: add --yes, or --plan to preview")
-    scale_plan = make_plan(listener=lambda event: tell(output, event))
+    scale_plan = make_plan(listener=lambda event: print_event(output, event))
     if plan or not yes:
         show_plan(output, scale_plan)
     if plan:
         raise typer.Exit(REFUSED if scale_plan.refusals else 0)
     # Fail before the probe places orders.
-    refuse(scale_plan)
+    raise_if_refused(scale_plan)
     if not yes:
         typer.confirm("Proceed?", abort=True)
-    with stoppable(output, after_step=True) as stop:
-        beside_probe(
+    with stop_on_signals(output, after_step=True) as stop:
+        run_with_probe(
             environment,
             output,
             probe,
             lambda listener: apply(listener=listener, plan=scale_plan, stop=stop),
-            listener=lambda event: tell(output, event),
+            listener=lambda event: print_event(output, event),
             show=show_report,
         )
 

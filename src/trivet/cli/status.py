@@ -19,7 +19,7 @@ from rich.text import Text
 from trivet import model
 from trivet.api import Environment
 from trivet.api.types import Finding, HealthReport, State
-from trivet.cli.arguments import Json, OnlyEnv
+from trivet.cli.arguments import DefaultEnv, Json
 from trivet.cli.output import output_for
 from trivet.errors import TrivetError
 
@@ -27,7 +27,7 @@ COLOURS = {State.HEALTHY: "green", State.BUSY: "yellow", State.BROKEN: "bold red
 
 
 def status(
-    env: OnlyEnv,
+    env: DefaultEnv,
     watch: Annotated[bool, typer.Option("--watch", help="Refresh until Ctrl-C.")] = False,
     interval: Annotated[float, typer.Option(help="Seconds between refreshes.", min=1)] = 3.0,
     json: Json = False,
@@ -51,37 +51,37 @@ def status(
             if json:
                 output.data(report.to_dict())
             else:
-                output.print(shown(environment.description, report))
+                output.print(format_health(environment.description, report))
             raise typer.Exit(report.state.exit_code)
         if json:
             for update in chain([report], reports):
                 output.data({"at": round(time.time(), 3), **update.to_dict()})
-        with Live(shown(environment.description, report), console=output.terminal, auto_refresh=False) as live:
+        with Live(format_health(environment.description, report), console=output.terminal, auto_refresh=False) as live:
             for update in reports:
-                live.update(shown(environment.description, update), refresh=True)
+                live.update(format_health(environment.description, update), refresh=True)
 
 
-def shown(environment: model.Environment, verdict: HealthReport) -> Group:
+def format_health(environment: model.Environment, report: HealthReport) -> Group:
     """Format a table of services by node, followed by the unhealthy findings and the notes."""
     table = Table(
         "service",
         *(node.name for node in environment.machines),
         "overall",
-        title=f"{environment.name}: {verdict.state.value}",
+        title=f"{environment.name}: {report.state.value}",
     )
-    for service in verdict.services:
+    for service in report.services:
         cells = []
         for name in (*(node.name for node in environment.machines), None):
-            state = verdict.of(service, name)
+            state = report.of(service, name)
             cells.append(Text(state.value, style=COLOURS[state]))
         table.add_row(service, *cells)
-    problems = _merged(item for item in verdict.findings if item.state is not State.HEALTHY)
+    problems = _merge_findings(item for item in report.findings if item.state is not State.HEALTHY)
     lines = [line for item in problems for line in _finding_lines(item, item.state.value, COLOURS[item.state])]
-    notes = [line for item in _merged(verdict.notes) for line in _finding_lines(item, "note", "dim")]
+    notes = [line for item in _merge_findings(report.notes) for line in _finding_lines(item, "note", "dim")]
     return Group(table, *lines, *notes)
 
 
-def _merged(findings: Iterable[Finding]) -> list[Finding]:
+def _merge_findings(findings: Iterable[Finding]) -> list[Finding]:
     """Merge the findings of nodes that have the same problem, keeping the first one's next command."""
     groups: dict[object, list[Finding]] = {}
     for item in findings:

@@ -14,9 +14,9 @@ from trivet.api.types import PreparedSync
 from trivet.cli.arguments import Json, Yes
 from trivet.cli.change import PlanOnly
 from trivet.cli.output import Output, output_for
-from trivet.cli.progress import lines
+from trivet.cli.progress import log_listener
 from trivet.errors import InputError
-from trivet.signals import ended_by_signals
+from trivet.signals import interrupt_on_termination
 
 MIB = 1024 * 1024
 
@@ -60,20 +60,20 @@ def synchronize(
         backup=backup,
     )
     if plan or not yes:
-        _show(output, environment.name, prepared)
+        _show_plan(output, environment.name, prepared)
     if plan:
         return
     if not yes:
         typer.confirm(f"Replace the data of {environment.name}?", abort=True)
-    with ended_by_signals():
-        result = prepared.apply(listener=lines(output, "progress"))
+    with interrupt_on_termination():
+        result = prepared.apply(listener=log_listener(output, "progress"))
     if json:
         output.data(result)
     else:
         output.print(f"synced {environment.name} in {result['seconds']:.0f} s")
 
 
-def _show(output: Output, target: str, plan: PreparedSync) -> None:
+def _show_plan(output: Output, target: str, plan: PreparedSync) -> None:
     if output.json:
         output.data(plan.to_dict())
         return

@@ -70,16 +70,16 @@ def tree(environments: Iterable[Data]) -> list[Data]:
     ]
 
 
-def ago(moment: float) -> str:
+def ago(timestamp: float) -> str:
     """Format a timestamp as an approximate age."""
-    minutes = int(time.time() - moment) // 60
+    minutes = int(time.time() - timestamp) // 60
     if minutes < 60:
         return f"{minutes} min ago" if minutes > 0 else "just now"
     return f"{minutes // 60} h ago" if minutes < 2880 else f"{minutes // 1440} days ago"
 
 
-def utc(moment: float) -> str:
-    return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(moment))
+def utc(timestamp: float) -> str:
+    return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(timestamp))
 
 
 def capital(text: str) -> str:

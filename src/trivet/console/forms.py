@@ -11,13 +11,13 @@ from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
 from trivet.console.rendering import page
-from trivet.console.request import ask, fields
+from trivet.console.request import call_backend, read_fields
 from trivet.console_backend.wire import Data, Refused
 from trivet.model.action_table import FORMS
 
 
 async def _form(request: Request, values: Data | None = None, refused: Refused | None = None) -> Response:
-    environment = await ask(request, "environment", environment=request.path_params["environment"])
+    environment = await call_backend(request, "environment", environment=request.path_params["environment"])
     if (slug := request.path_params["verb"]) not in environment["verbs"]:
         raise refused or Refused(
             HTTPStatus.FORBIDDEN,
@@ -39,11 +39,11 @@ async def _form(request: Request, values: Data | None = None, refused: Refused |
     )
 
 
-async def _sent(request: Request) -> Response:
-    values = await fields(request)
+async def _submit(request: Request) -> Response:
+    values = await read_fields(request)
     once = values.pop("once", "")
     try:
-        activity = await ask(request, "begin", values=values, once=once, **request.path_params)
+        activity = await call_backend(request, "begin", values=values, once=once, **request.path_params)
     except Refused as refused:
         return await _form(request, values, refused)
     return RedirectResponse(f"/activities/{activity['id']}", HTTPStatus.SEE_OTHER)
@@ -51,5 +51,5 @@ async def _sent(request: Request) -> Response:
 
 ROUTES = [
     Route("/environments/{environment}/{verb}", _form),
-    Route("/environments/{environment}/{verb}", _sent, methods=["POST"]),
+    Route("/environments/{environment}/{verb}", _submit, methods=["POST"]),
 ]

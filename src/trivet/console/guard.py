@@ -43,12 +43,12 @@ class Guard:
                     headers.setdefault(name, value)
             await send(message)
 
-        refused = self._refusal(scope)
+        refused = self._check(scope)
         await (JSONResponse(refused.to_dict(), refused.status) if refused else self._app)(
             scope, receive, send_with_headers
         )
 
-    def _refusal(self, scope: Scope) -> Refused | None:
+    def _check(self, scope: Scope) -> Refused | None:
         headers, hint = Headers(scope=scope), f"open {self._address}"
         if origin(headers.get("host", "")) != self._address.partition("//")[2]:
             return Refused(HTTPStatus.MISDIRECTED_REQUEST, "the Host header does not match the console's address", hint)

@@ -12,49 +12,49 @@ from contextlib import suppress
 from starlette.requests import Request
 from starlette.responses import Response, StreamingResponse
 
-from trivet.console.request import ask, number
+from trivet.console.request import call_backend, parse_number
 from trivet.console_backend.wire import Data, Refused
 
 POLL_SECONDS = 0.4
-LIFE_SECONDS = 15.0
+KEEP_ALIVE_SECONDS = 15.0
 """Keep-alive interval, because the router closes idle connections."""
 
 
-async def _piece(request: Request, offset: int) -> Data:
-    return await ask(request, "log", id=request.path_params["id"], offset=offset)
+async def _read_chunk(request: Request, offset: int) -> Data:
+    return await call_backend(request, "log", id=request.path_params["id"], offset=offset)
 
 
-async def whole(request: Request) -> Response:
+async def download(request: Request) -> Response:
     """Stream the log as written so far."""
 
-    async def text(piece: Data) -> AsyncIterator[str]:
-        while piece["lines"]:
-            yield "\n".join(piece["lines"]) + "\n"
-            piece = await _piece(request, piece["next"])
+    async def text(chunk: Data) -> AsyncIterator[str]:
+        while chunk["lines"]:
+            yield "\n".join(chunk["lines"]) + "\n"
+            chunk = await _read_chunk(request, chunk["next"])
 
-    return StreamingResponse(text(await _piece(request, 0)), media_type="text/plain")
+    return StreamingResponse(text(await _read_chunk(request, 0)), media_type="text/plain")
 
 
-async def followed(request: Request) -> Response:
+async def follow(request: Request) -> Response:
     """Stream ``lines`` events, each with the next offset as its ID, and a final ``end`` event."""
-    offset = number(request.headers.get("last-event-id") or request.query_params.get("offset", "0"), "offset")
+    offset = parse_number(request.headers.get("last-event-id") or request.query_params.get("offset", "0"), "offset")
 
-    async def events(piece: Data) -> AsyncIterator[str]:
+    async def events(chunk: Data) -> AsyncIterator[str]:
         next_keep_alive = 0.0
         # Without an `end` event the client reconnects, and then receives the error.
         with suppress(Refused):
             while True:
-                if piece["lines"]:
-                    yield f"event: lines\nid: {piece['next']}\ndata: {json.dumps(piece['lines'])}\n\n"
-                if not piece["more"]:
+                if chunk["lines"]:
+                    yield f"event: lines\nid: {chunk['next']}\ndata: {json.dumps(chunk['lines'])}\n\n"
+                if not chunk["more"]:
                     yield "event: end\ndata: {}\n\n"
                     return
                 if time.monotonic() > next_keep_alive:
-                    next_keep_alive = time.monotonic() + LIFE_SECONDS
+                    next_keep_alive = time.monotonic() + KEEP_ALIVE_SECONDS
                     yield ": alive\n\n"
-                await asyncio.sleep(POLL_SECONDS / 4 if piece["lines"] else POLL_SECONDS)
-                piece = await _piece(request, piece["next"])
+                await asyncio.sleep(POLL_SECONDS / 4 if chunk["lines"] else POLL_SECONDS)
+                chunk = await _read_chunk(request, chunk["next"])
 
     return StreamingResponse(
-        events(await _piece(request, offset)), media_type="text/event-stream", headers={"X-Accel-Buffering": "no"}
+        events(await _read_chunk(request, offset)), media_type="text/event-stream", headers={"X-Accel-Buffering": "no"}
     )

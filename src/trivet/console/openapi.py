@@ -10,11 +10,11 @@ from dataclasses import dataclass
 from trivet.console.request import API
 from trivet.console_backend.wire import PERIODS, Data
 from trivet.model.action import Argument
-from trivet.model.action_table import FORMS, VERBS
+from trivet.model.action_table import ACTIONS, FORMS
 from trivet.model.deprecated_commands import current_spelling
 from trivet.version import trivet_version
 
-LONGEST_WAIT_SECONDS = 500
+MAX_WAIT_SECONDS = 500
 """Must be shorter than the router's timeout."""
 JSON = "application/json"
 _TEXT: Data = {"type": "string"}
@@ -23,7 +23,7 @@ _PARAMETERS: dict[str, Data] = {
     "id": {"description": "The activity's ID.", "schema": _TEXT},
     "wait": {
         "description": "Seconds to wait for the activity to finish. Check its state in the response.",
-        "schema": {"type": "integer", "minimum": 0, "maximum": LONGEST_WAIT_SECONDS},
+        "schema": {"type": "integer", "minimum": 0, "maximum": MAX_WAIT_SECONDS},
     },
     "since": {"description": "The period to cover. Defaults to 1h.", "schema": {**_TEXT, "enum": list(PERIODS)}},
     "route": {"description": "Only this route, with its profile and its slow requests.", "schema": _TEXT},
@@ -56,7 +56,7 @@ _SCHEMAS = {
 
 
 @dataclass(frozen=True, slots=True)
-class Reading:
+class GetEndpoint:
     """A GET endpoint."""
 
     path: str
@@ -66,11 +66,11 @@ class Reading:
     schema: str = "Object"
 
 
-def document(readings: Iterable[Reading]) -> Data:
+def document(endpoints: Iterable[GetEndpoint]) -> Data:
     """Return the OpenAPI 3.1 document."""
-    paths = {item.path.replace(":path", ""): {"get": _reading(item)} for item in readings}
+    paths = {item.path.replace(":path", ""): {"get": _get_operation(item)} for item in endpoints}
     for form in FORMS.values():
-        paths[f"/environments/{{environment}}/{form.slug}"] = {"post": _verb(form.slug)}
+        paths[f"/environments/{{environment}}/{form.slug}"] = {"post": _action_operation(form.slug)}
     return {
         "openapi": "3.1.0",
         "info": {"title": "Trivet", "version": trivet_version()},
@@ -81,41 +81,41 @@ def document(readings: Iterable[Reading]) -> Data:
     }
 
 
-def _parameters(place: str, *names: str) -> list[Data]:
-    return [{"name": name, "in": place, "required": place == "path", **_PARAMETERS[name]} for name in names]
+def _parameters(location: str, *names: str) -> list[Data]:
+    return [{"name": name, "in": location, "required": location == "path", **_PARAMETERS[name]} for name in names]
 
 
-def _answer(description: str, schema: str = "Error", media: str = JSON) -> Data:
+def _response(description: str, schema: str = "Error", media: str = JSON) -> Data:
     shape = {"$ref": f"#/components/schemas/{schema}"} if media == JSON else _TEXT
     return {"description": description, "content": {media: {"schema": shape}}}
 
 
-def _reading(item: Reading) -> Data:
+def _get_operation(item: GetEndpoint) -> Data:
     return {
         "summary": item.summary,
         "parameters": [*_parameters("path", *re.findall(r"\{(\w+)", item.path)), *_parameters("query", *item.query)],
         "responses": {
-            "200": _answer(item.summary, item.schema, item.media),
-            "default": _answer("The request was rejected"),
+            "200": _response(item.summary, item.schema, item.media),
+            "default": _response("The request was rejected"),
         },
     }
 
 
-def _verb(slug: str) -> Data:
+def _action_operation(slug: str) -> Data:
     """Describe an action's POST endpoint. Branches and clusters may use different commands with the same arguments."""
     forms = {name: form for name, form in FORMS.items() if form.slug == slug}
     first = next(iter(forms.values()))
     properties = {item.name: _property(item) for item in first.arguments}
     required = [item.name for item in first.arguments if item.required]
     responses = {
-        "202": _answer("The activity has started", "Activity"),
-        "default": _answer("The request was rejected; nothing was changed"),
+        "202": _response("The activity has started", "Activity"),
+        "default": _response("The request was rejected; nothing was changed"),
     }
     if any(form.planned for form in forms.values()):
         properties["digest"] = {**_TEXT, "description": "The plan's digest. Required to change a cluster."}
         responses |= {
-            "428": _answer("Review the plan, and repeat the request with its digest"),
-            "412": _answer("The plan has changed"),
+            "428": _response("Review the plan, and repeat the request with its digest"),
+            "412": _response("The plan has changed"),
         }
     if first.typed:
         properties["confirm"] = {**_TEXT, "description": "The environment's branch name, as confirmation."}
@@ -126,7 +126,7 @@ def _verb(slug: str) -> Data:
         "summary": first.title,
         "description": "\n\n".join(
             f"{form.summary} Runs `trivet {current_spelling(name)}`. "
-            f"Requires the {VERBS[name].role} role, and {form.takes}."
+            f"Requires the {ACTIONS[name].role} role, and {form.takes}."
             for name, form in forms.items()
         ),
         "parameters": [

@@ -17,7 +17,7 @@ from trivet.changes.report.change import read_change
 from trivet.changes.report.page import render, render_chart
 from trivet.console import logs
 from trivet.console.rendering import page
-from trivet.console.request import ask
+from trivet.console.request import call_backend
 from trivet.console_backend.wire import TAIL, Data, Refused
 
 REPORT_POLICY = "sandbox; default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'"
@@ -25,29 +25,29 @@ REPORT_POLICY = "sandbox; default-src 'none'; style-src 'unsafe-inline'; frame-a
 
 async def chosen_cluster(request: Request) -> Data:
     """Return all ``clusters``, and as ``place`` the one that the query selects, by default production."""
-    clusters = [item for item in (await ask(request, "environments"))["environments"] if item["cluster"]]
+    clusters = [item for item in (await call_backend(request, "environments"))["environments"] if item["cluster"]]
     clusters.sort(key=lambda item: item["branch"] != "production")
     chosen = request.query_params.get("environment") or clusters[0]["id"]
-    environment = await ask(request, "environment", environment=chosen)
+    environment = await call_backend(request, "environment", environment=chosen)
     if not environment["cluster"]:
         raise Refused(HTTPStatus.NOT_FOUND, f"{environment['branch']} is not a cluster")
     return {"clusters": clusters, "place": environment}
 
 
-async def _of_cluster(name: str, request: Request) -> Response:
+async def _cluster_page(name: str, request: Request) -> Response:
     chosen, question = await chosen_cluster(request), {"changes": "activities", "health": "glance"}.get(name)
-    values = await ask(request, question, environment=chosen["place"]["id"]) if question else {}
+    values = await call_backend(request, question, environment=chosen["place"]["id"]) if question else {}
     return await page(request, name, **chosen, **values)
 
 
 async def _environments(request: Request) -> Response:
-    return await page(request, "environments", **await ask(request, "environments"))
+    return await page(request, "environments", **await call_backend(request, "environments"))
 
 
 async def _environment(request: Request) -> Response:
-    environment = await ask(request, "environment", **request.path_params)
+    environment = await call_backend(request, "environment", **request.path_params)
     return await page(
-        request, "environment", place=environment, **await ask(request, "activities", **request.path_params)
+        request, "environment", place=environment, **await call_backend(request, "activities", **request.path_params)
     )
 
 
@@ -56,42 +56,48 @@ async def _activities(request: Request) -> Response:
 
 
 async def _activity(request: Request) -> Response:
-    activity = await ask(request, "activity", **request.path_params)
-    journal = await ask(request, "journal", **request.path_params)
+    activity = await call_backend(request, "activity", **request.path_params)
+    journal = await call_backend(request, "journal", **request.path_params)
     change = read_change(journal["lines"])
     chart = Markup(render_chart(change, time.time() if journal["running"] else None)) if change.attempts else ""
     # A refresh omits the log, which has its own event stream.
-    log = None if "hx-request" in request.headers else await ask(request, "log", offset=TAIL, **request.path_params)
-    environment_exists = any(
-        item["id"] == activity["environment"] for item in (await ask(request, "environments"))["environments"]
+    log = (
+        None
+        if "hx-request" in request.headers
+        else await call_backend(request, "log", offset=TAIL, **request.path_params)
     )
-    request_id = await _profiled(request) if (activity["kind"], activity["state"]) == ("profile", "done") else ""
+    environment_exists = any(
+        item["id"] == activity["environment"] for item in (await call_backend(request, "environments"))["environments"]
+    )
+    request_id = (
+        await _profiled_request_id(request) if (activity["kind"], activity["state"]) == ("profile", "done") else ""
+    )
     return await page(
         request, "activity", activity=activity, chart=chart, log=log, there=environment_exists, profiled=request_id
     )
 
 
-async def _profiled(request: Request) -> str:
+async def _profiled_request_id(request: Request) -> str:
     """Return the ID of the request that ``trivet debug profile`` sent, from the last line of its log."""
-    lines = (await ask(request, "log", offset=TAIL, **request.path_params))["lines"]
+    lines = (await call_backend(request, "log", offset=TAIL, **request.path_params))["lines"]
     return "".join(re.findall(r"trivet debug trace \S+ ([0-9a-f]{32})\b", "\n".join(lines))[-1:])
 
 
 async def _report(request: Request) -> Response:
-    if not (lines := (await ask(request, "journal", **request.path_params))["lines"]):
+    if not (lines := (await call_backend(request, "journal", **request.path_params))["lines"]):
         raise Refused(HTTPStatus.NOT_FOUND, "this activity has no journal yet", "reload the page")
     return HTMLResponse(render(read_change(lines), None), headers={"Content-Security-Policy": REPORT_POLICY})
 
 
 ROUTES = [
-    Route("/", partial(_of_cluster, "health")),
-    Route("/changes", partial(_of_cluster, "changes")),
-    Route("/backups", partial(_of_cluster, "backups")),
+    Route("/", partial(_cluster_page, "health")),
+    Route("/changes", partial(_cluster_page, "changes")),
+    Route("/backups", partial(_cluster_page, "backups")),
     Route("/environments", _environments),
     Route("/environments/{environment}", _environment),
     Route("/activities", _activities),
     Route("/activities/{id}", _activity),
     Route("/activities/{id}/report", _report),
-    Route("/activities/{id}/log", logs.whole),
-    Route("/activities/{id}/events", logs.followed),
+    Route("/activities/{id}/log", logs.download),
+    Route("/activities/{id}/events", logs.follow),
 ]

@@ -20,7 +20,7 @@ from starlette.responses import HTMLResponse, Response
 from trivet.changes.report.formatting import duration
 from trivet.changes.report.page import styles
 from trivet.console import formatting
-from trivet.console.request import ask, on_grid
+from trivet.console.request import call_backend, on_grid
 from trivet.console_backend.wire import TAIL_LINES
 from trivet.metrics import formatting as figures
 from trivet.metrics import plot
@@ -41,7 +41,7 @@ def _files() -> Mapping[str, bytes]:
 
 
 @cache
-def _address_of(name: str) -> str:
+def _static_url(name: str) -> str:
     return f"/static/{name}?{hashlib.sha256(_files()[name]).hexdigest()[:10]}"
 
 
@@ -68,18 +68,18 @@ def templates() -> Environment:
     state_filters = (formatting.tone, formatting.sentence, formatting.problems, formatting.proof, formatting.tree)
     text_filters = (formatting.ago, formatting.utc, formatting.capital, formatting.segment, duration)
     environment.filters.update({function.__name__: function for function in (*state_filters, *text_filters)})
-    metric_filters = (figures.amount, figures.period, figures.route_cells, figures.statement_told, plot.plot)
+    metric_filters = (figures.amount, figures.period, figures.route_cells, figures.describe_statement, plot.plot)
     environment.filters.update({function.__name__: function for function in metric_filters})
     environment.filters["label"] = label
     environment.filters["flame"] = lambda stacks, width: Markup(flame_graph(stacks, width))
     environment.globals.update(PLOT=plot, ROUTE_COLUMNS=figures.ROUTE_COLUMNS)
-    environment.globals.update(static=_address_of, FORMS=FORMS, ROLES=ROLES, TAIL_LINES=TAIL_LINES)
+    environment.globals.update(static=_static_url, FORMS=FORMS, ROLES=ROLES, TAIL_LINES=TAIL_LINES)
     for name in environment.list_templates():
         environment.get_template(name)
     return environment
 
 
-def bare(request: Request, name: str, status: int = HTTPStatus.OK, /, **values: Any) -> Response:
+def standalone_page(request: Request, name: str, status: int = HTTPStatus.OK, /, **values: Any) -> Response:
     """Render a page without calling the backend."""
     template = templates().get_template(f"{name}.html.j2")
     return HTMLResponse(template.render(values, url=request.url, on_grid=on_grid(request)), status)
@@ -87,5 +87,7 @@ def bare(request: Request, name: str, status: int = HTTPStatus.OK, /, **values: 
 
 async def page(request: Request, name: str, status: int = HTTPStatus.OK, /, **values: Any) -> Response:
     """Render a page with the shared layout: the current user, running activities and pending approvals."""
-    who, recent, waiting = await asyncio.gather(*(ask(request, query) for query in ("who", "activities", "approvals")))
-    return bare(request, name, status, who=who, recent=recent["activities"], **waiting, **values)
+    who, recent, waiting = await asyncio.gather(
+        *(call_backend(request, query) for query in ("who", "activities", "approvals"))
+    )
+    return standalone_page(request, name, status, who=who, recent=recent["activities"], **waiting, **values)

@@ -16,7 +16,7 @@ from trivet.console_backend import wire
 from trivet.console_backend.wire import Data, Refused
 
 API = "/api/v1"
-LARGEST_BODY_BYTES = 2**17
+MAX_BODY_BYTES = 2**17
 
 
 def is_api(request: Request) -> bool:
@@ -24,25 +24,25 @@ def is_api(request: Request) -> bool:
     return str(request.scope["path"]).startswith(f"{API}/")
 
 
-async def ask(request: Request, question: str, /, **values: Any) -> Data:
+async def call_backend(request: Request, question: str, /, **values: Any) -> Data:
     """Call the backend with the request's token or session secret."""
     if is_api(request):
         scheme, _, secret = request.headers.get("authorization", "").partition(" ")
         secret = secret if scheme.lower() == "bearer" else ""
     else:
         secret = cookie(request)
-    return await wire.ask(request.app.state.socket, question, secret, values)
+    return await wire.call(request.app.state.socket, question, secret, values)
 
 
 def cookie(request: Request, purpose: str = "") -> str:
     """Return the session cookie's value, or that of the cookie for ``purpose``."""
-    return request.cookies.get(_cookie(request) + purpose, "")
+    return request.cookies.get(_cookie_name(request) + purpose, "")
 
 
 def with_cookie(request: Request, response: Response, secret: str, seconds: int, purpose: str = "") -> Response:
     """Set a cookie with a secret on the response. A lifetime of 0 seconds deletes it."""
     response.set_cookie(
-        _cookie(request) + purpose, secret, seconds, secure=on_grid(request), httponly=True, samesite="lax"
+        _cookie_name(request) + purpose, secret, seconds, secure=on_grid(request), httponly=True, samesite="lax"
     )
     return response
 
@@ -52,27 +52,25 @@ def on_grid(request: Request) -> bool:
     return str(request.app.state.address).startswith("https:")
 
 
-def _cookie(request: Request) -> str:
+def _cookie_name(request: Request) -> str:
     """Return the cookie name. Sibling hosts cannot set ``__Host-`` cookies; localhost shares cookies across ports."""
     return "__Host-trivet" if on_grid(request) else f"trivet-{request.url.port}"
 
 
-def number(text: str, name: str, most: int = 2**53) -> int:
+def parse_number(text: str, name: str, maximum: int = 2**53) -> int:
     """Parse a non-negative integer from a query or header, or raise ``Refused``."""
-    if not re.fullmatch("[0-9]{1,16}", text) or int(text) > most:
-        raise Refused(HTTPStatus.BAD_REQUEST, f"{name} must be an integer from 0 to {most}")
+    if not re.fullmatch("[0-9]{1,16}", text) or int(text) > maximum:
+        raise Refused(HTTPStatus.BAD_REQUEST, f"{name} must be an integer from 0 to {maximum}")
     return int(text)
 
 
-async def fields(request: Request) -> Data:
+async def read_fields(request: Request) -> Data:
     """Parse the body as a form or, for the API, as a flat JSON object. Raise ``Refused`` if too large or invalid."""
     body = b""
     async for chunk in request.stream():
         body += chunk
-        if len(body) > LARGEST_BODY_BYTES:
-            raise Refused(
-                HTTPStatus.REQUEST_ENTITY_TOO_LARGE, f"the request body exceeds {LARGEST_BODY_BYTES // 1024} KiB"
-            )
+        if len(body) > MAX_BODY_BYTES:
+            raise Refused(HTTPStatus.REQUEST_ENTITY_TOO_LARGE, f"the request body exceeds {MAX_BODY_BYTES // 1024} KiB")
     try:
         if body and is_api(request) and request.headers.get("content-type", "").startswith("application/json"):
             data = {**json.loads(body)}

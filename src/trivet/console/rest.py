@@ -14,33 +14,35 @@ from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
 from trivet.console import logs
-from trivet.console.openapi import LONGEST_WAIT_SECONDS, Reading, document
-from trivet.console.request import API, ask, fields, number
+from trivet.console.openapi import MAX_WAIT_SECONDS, GetEndpoint, document
+from trivet.console.request import API, call_backend, parse_number, read_fields
 from trivet.console_backend.wire import Data, Refused
 
 
-async def _passed(question: str, request: Request) -> Response:
-    return JSONResponse(await ask(request, question, **request.path_params))
+async def _forward(question: str, request: Request) -> Response:
+    return JSONResponse(await call_backend(request, question, **request.path_params))
 
 
 async def _activities(request: Request) -> Response:
-    return JSONResponse(await ask(request, "activities", environment=request.query_params.get("environment", "")))
+    return JSONResponse(
+        await call_backend(request, "activities", environment=request.query_params.get("environment", ""))
+    )
 
 
 async def _metrics(request: Request) -> Response:
     query = {"since": request.query_params.get("since", "1h"), "route": request.query_params.get("route", "")}
-    return JSONResponse(await ask(request, "metrics", **request.path_params, **query))
+    return JSONResponse(await call_backend(request, "metrics", **request.path_params, **query))
 
 
 def _deadline(request: Request) -> float:
-    return time.monotonic() + number(request.query_params.get("wait", "0"), "wait", LONGEST_WAIT_SECONDS)
+    return time.monotonic() + parse_number(request.query_params.get("wait", "0"), "wait", MAX_WAIT_SECONDS)
 
 
-async def _waited(request: Request, activity: Data, deadline: float) -> Data:
+async def _wait_for_activity(request: Request, activity: Data, deadline: float) -> Data:
     while activity["state"] == "running" and time.monotonic() < deadline and not await request.is_disconnected():
         await asyncio.sleep(logs.POLL_SECONDS)
         try:
-            activity = await ask(request, "activity", id=activity["id"])
+            activity = await call_backend(request, "activity", id=activity["id"])
         except Refused as refused:
             if refused.status != HTTPStatus.SERVICE_UNAVAILABLE:
                 raise
@@ -49,43 +51,45 @@ async def _waited(request: Request, activity: Data, deadline: float) -> Data:
 
 async def _activity(request: Request) -> Response:
     return JSONResponse(
-        await _waited(request, await ask(request, "activity", **request.path_params), _deadline(request))
+        await _wait_for_activity(
+            request, await call_backend(request, "activity", **request.path_params), _deadline(request)
+        )
     )
 
 
-async def _begin(request: Request) -> Response:
+async def _start_action(request: Request) -> Response:
     deadline, once = _deadline(request), request.headers.get("idempotency-key", "")
-    activity = await ask(request, "begin", values=await fields(request), once=once, **request.path_params)
+    activity = await call_backend(request, "begin", values=await read_fields(request), once=once, **request.path_params)
     return JSONResponse(
-        await _waited(request, activity, deadline),
+        await _wait_for_activity(request, activity, deadline),
         HTTPStatus.ACCEPTED,
         {"Location": f"{API}/activities/{activity['id']}"},
     )
 
 
 async def _openapi(request: Request) -> Response:
-    return JSONResponse(document(READINGS))
+    return JSONResponse(document(GET_ENDPOINTS))
 
 
-READINGS: dict[Reading, Callable[[Request], Awaitable[Response]]] = {
-    Reading("/token", "Show the token's owner, roles and expiry"): partial(_passed, "who"),
-    Reading("/audit", "List audit log entries"): partial(_passed, "audit"),
-    Reading("/environments", "List clusters and branch environments"): partial(_passed, "environments"),
-    Reading(
+GET_ENDPOINTS: dict[GetEndpoint, Callable[[Request], Awaitable[Response]]] = {
+    GetEndpoint("/token", "Show the token's owner, roles and expiry"): partial(_forward, "who"),
+    GetEndpoint("/audit", "List audit log entries"): partial(_forward, "audit"),
+    GetEndpoint("/environments", "List clusters and branch environments"): partial(_forward, "environments"),
+    GetEndpoint(
         "/environments/{environment:path}", "Show an environment's status, backups, variables and actions"
-    ): partial(_passed, "environment"),
-    Reading(
+    ): partial(_forward, "environment"),
+    GetEndpoint(
         "/metrics/{environment}", "Show a cluster's charts, routes, statements and errors", ("since", "route")
     ): _metrics,
-    Reading("/activities", "List recent activities", ("environment",)): _activities,
-    Reading("/activities/{id}", "Show an activity", ("wait",), schema="Activity"): _activity,
-    Reading("/activities/{id}/log", "Download an activity's log", media="text/plain"): logs.whole,
-    Reading(
+    GetEndpoint("/activities", "List recent activities", ("environment",)): _activities,
+    GetEndpoint("/activities/{id}", "Show an activity", ("wait",), schema="Activity"): _activity,
+    GetEndpoint("/activities/{id}/log", "Download an activity's log", media="text/plain"): logs.download,
+    GetEndpoint(
         "/activities/{id}/events", "Follow an activity's log until it ends", ("offset",), "text/event-stream"
-    ): logs.followed,
+    ): logs.follow,
 }
 ROUTES = [
-    *(Route(f"{API}{reading.path}", answer) for reading, answer in READINGS.items()),
-    Route(f"{API}/environments/{{environment:path}}/{{verb}}", _begin, methods=["POST"]),
+    *(Route(f"{API}{reading.path}", answer) for reading, answer in GET_ENDPOINTS.items()),
+    Route(f"{API}/environments/{{environment:path}}/{{verb}}", _start_action, methods=["POST"]),
     Route(f"{API}/openapi.json", _openapi),
 ]

@@ -21,8 +21,8 @@ from trivet.console.request import is_api
 from trivet.console_backend.wire import Refused, origin
 from trivet.errors import InputError
 
-MOST_CONNECTIONS = 400
-ENDING_SECONDS = 2
+MAX_CONNECTIONS = 400
+SHUTDOWN_SECONDS = 2
 """Shutdown timeout. An open log stream would otherwise block the shutdown forever."""
 
 
@@ -37,12 +37,12 @@ def listening(port: int) -> socket.socket:
     return listener
 
 
-def serve(listener: socket.socket, address: str, desk: Path) -> None:
+def serve(listener: socket.socket, address: str, backend_socket: Path) -> None:
     """Serve the console at the URL ``address`` until SIGINT or SIGTERM."""
     routes = [*pages.ROUTES, *performance.ROUTES, *forms.ROUTES, *access.ROUTES, *rest.ROUTES]
     routes.append(Route("/static/{name}", rendering.static))
-    app = Starlette(routes=routes, exception_handlers={Refused: _refused, HTTPException: _refused})
-    app.state.address, app.state.socket = address, desk
+    app = Starlette(routes=routes, exception_handlers={Refused: _error_response, HTTPException: _error_response})
+    app.state.address, app.state.socket = address, backend_socket
     rendering.templates()
     # The access log is disabled, because sign-in links contain a secret.
     settings = uvicorn.Config(
@@ -52,13 +52,13 @@ def serve(listener: socket.socket, address: str, desk: Path) -> None:
         server_header=False,
         lifespan="off",
         ws="none",
-        limit_concurrency=MOST_CONNECTIONS,
-        timeout_graceful_shutdown=ENDING_SECONDS,
+        limit_concurrency=MAX_CONNECTIONS,
+        timeout_graceful_shutdown=SHUTDOWN_SECONDS,
     )
     uvicorn.Server(settings).run([listener])
 
 
-async def _refused(request: Request, error: Exception) -> Response:
+async def _error_response(request: Request, error: Exception) -> Response:
     refused = Refused(error.status_code, error.detail.lower()) if isinstance(error, HTTPException) else error
     assert isinstance(refused, Refused)
     is_unauthorized = refused.status == HTTPStatus.UNAUTHORIZED
@@ -67,8 +67,8 @@ async def _refused(request: Request, error: Exception) -> Response:
             refused.to_dict(), refused.status, {"WWW-Authenticate": "Bearer"} if is_unauthorized else None
         )
     if is_unauthorized:
-        return await access.welcome(request, refused.status, refused if request.method == "POST" else None)
-    return rendering.bare(request, "refused", refused.status, refused=refused)
+        return await access.sign_in_page(request, refused.status, refused if request.method == "POST" else None)
+    return rendering.standalone_page(request, "refused", refused.status, refused=refused)
 
 
 if __name__ == "__main__":

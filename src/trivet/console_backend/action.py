@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from trivet.console_backend.environments import EnvironmentView
 from trivet.model.action import Form, Values
-from trivet.model.action_table import BRANCH, FORMS, MERGE, VERBS
+from trivet.model.action_table import ACTIONS, BRANCH, FORMS, MERGE
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,7 +28,7 @@ class ActionRequest:
         branches = [self.place.branch]
         if self.name in (BRANCH, MERGE):
             branches += self.values.values()
-        if VERBS[self.name].from_parent and self.place.own and self.place.own.parent:
+        if ACTIONS[self.name].from_parent and self.place.own and self.place.own.parent:
             branches.append(self.place.own.parent)
         return branches
 
@@ -47,7 +47,7 @@ class ActionRequest:
         action = "merge into" if self.name == MERGE else self.form.slug.replace("-", " ")
         return f"{action} {', '.join([*positional, *named])}".strip()
 
-    def words(self, *more: str) -> list[str]:
+    def argv(self, *more: str) -> list[str]:
         """Return the ``trivet`` arguments, with extra options. User values cannot be parsed as options."""
         environment, (options, positional) = self.place, self._arguments()
         if self.name == BRANCH:
@@ -56,7 +56,7 @@ class ActionRequest:
             positional = [f"{environment.project}:{environment.branch}", *positional]
         else:
             positional = [environment.typed, *positional]
-        return [*self.name.split(), *VERBS[self.name].added, *more, *options, "--", *positional]
+        return [*self.name.split(), *ACTIONS[self.name].added, *more, *options, "--", *positional]
 
     def _arguments(self) -> tuple[list[str], list[str]]:
         given = [(item, value) for item in self.form.arguments if (value := self.values[item.name]) and not item.piped]

@@ -12,7 +12,7 @@ from trivet.console_backend.caller import Caller
 from trivet.console_backend.wire import Data
 from trivet.model.roles import ADMIN
 
-SHOWN = 100
+MAX_ENTRIES = 100
 READ_BYTES = 2**19
 """How much is read from the end of each of the two latest files."""
 
@@ -20,20 +20,20 @@ READ_BYTES = 2**19
 class Audit:
     """The audit log files in a directory. They are never deleted."""
 
-    def __init__(self, folder: Path) -> None:
-        self._directory = folder
-        folder.mkdir(parents=True, exist_ok=True, mode=0o700)
+    def __init__(self, directory: Path) -> None:
+        self._directory = directory
+        directory.mkdir(parents=True, exist_ok=True, mode=0o700)
 
-    def note(self, caller: Caller, what: str, project: str = "", activity: str = "") -> None:
+    def record(self, caller: Caller, description: str, project: str = "", activity: str = "") -> None:
         """Append an entry."""
         actor = {"by": caller.person, "token": caller.token}
-        line = json.dumps({"at": time.time(), **actor, "what": what, "project": project, "activity": activity})
+        line = json.dumps({"at": time.time(), **actor, "what": description, "project": project, "activity": activity})
         with (self._directory / time.strftime("%Y-%m.jsonl", time.gmtime())).open("a", encoding="ascii") as file:
             file.write(line + "\n")
 
     def read(self, caller: Caller) -> Data:
         """Return the latest entries, newest first: the caller's own and, for an admin, those of their projects."""
-        administered = [project for name, project in caller.projects.items() if caller.may(ADMIN, name)]
+        administered = [project for name, project in caller.projects.items() if caller.has_role(ADMIN, name)]
         people = {caller.person, *(person for project in administered for person in project.pushers)}
 
         def is_visible(line: Data) -> bool:
@@ -50,4 +50,4 @@ class Audit:
                     with suppress(ValueError, KeyError, TypeError):
                         if is_visible(line := json.loads(text)):
                             entries.append(line)
-        return {"audit": entries[::-1][:SHOWN]}
+        return {"audit": entries[::-1][:MAX_ENTRIES]}

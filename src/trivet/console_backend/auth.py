@@ -13,7 +13,7 @@ from trivet.console_backend.credentials import (
     DAY_SECONDS,
     LINK,
     LINK_SECONDS,
-    MOST,
+    MAX_PER_USER,
     PASSKEY,
     SESSION,
     SESSION_SECONDS,
@@ -23,9 +23,9 @@ from trivet.console_backend.credentials import (
 )
 from trivet.console_backend.wire import Data, Refused
 from trivet.errors import InputError
-from trivet.model.roles import ADMIN, EVERY_BRANCH, ROLES, from_variable, role_of, to_variable
+from trivet.model.roles import ADMIN, EVERY_BRANCH, ROLES, decode_user, encode_user, role_of
 
-LONGEST_DAYS = 366
+MAX_TOKEN_DAYS = 366
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9 ._-]{0,39}")
 
 
@@ -40,7 +40,7 @@ class Authenticator:
     def link(self, person: str) -> str:
         """Return a single-use sign-in URL. Its secret is in the query string, which the router does not log."""
         secret, _ = self.credentials.issue(
-            Credential(LINK, to_variable(person), self.site.keys_of(person)), LINK_SECONDS
+            Credential(LINK, encode_user(person), self.site.keys_of(person)), LINK_SECONDS
         )
         return f"{self.site.address}/sign-in?code={secret}"
 
@@ -51,26 +51,26 @@ class Authenticator:
             caller = Caller(credential, self.site.settings())
             if caller.projects:
                 return caller
-        raise self._unknown(kinds)
+        raise self._unauthorized(kinds)
 
     def sign_in(self, code: str) -> Data:
         """Exchange a sign-in link's secret for a session."""
         caller = self.caller(code, (LINK,))
         if not self.credentials.revoke(caller.credential):
-            raise self._unknown((LINK,))
-        return self.admit(caller, "a link")
+            raise self._unauthorized((LINK,))
+        return self.create_session(caller, "a link")
 
-    def admit(self, caller: Caller, by: str) -> Data:
+    def create_session(self, caller: Caller, method: str) -> Data:
         """Create a session for an authenticated caller."""
         draft = Credential(SESSION, caller.credential.person, caller.credential.keys, groups=caller.credential.groups)
         for project in caller.projects if draft.groups else ("",):
-            self.audit.note(caller, f"signed in with {by}", project)
+            self.audit.record(caller, f"signed in with {method}", project)
         return {"secret": self.credentials.issue(draft, SESSION_SECONDS)[0], "seconds": SESSION_SECONDS}
 
     def sign_out(self, caller: Caller) -> Data:
-        caller.need_browser()
+        caller.require_browser()
         self.credentials.revoke(caller.credential)
-        self.audit.note(caller, "signed out")
+        self.audit.record(caller, "signed out")
         return {}
 
     def who(self, caller: Caller) -> Data:
@@ -83,7 +83,7 @@ class Authenticator:
 
     def people(self, caller: Caller) -> Data:
         """Return the members of the caller's projects, and the tokens and passkeys that the caller may revoke."""
-        caller.need_browser()
+        caller.require_browser()
         people = [
             {
                 "name": person,
@@ -93,18 +93,18 @@ class Authenticator:
             for name, item in caller.projects.items()
             for person in item.pushers
         ]
-        return {"people": people, "credentials": [_told(item) for item in self._revocable(caller)]}
+        return {"people": people, "credentials": [_public_fields(item) for item in self._revocable(caller)]}
 
-    def make_token(self, caller: Caller, name: str, project: str, role: str, days: str) -> Data:
+    def create_token(self, caller: Caller, name: str, project: str, role: str, days: str) -> Data:
         """Create an API token, and return it with its secret."""
         self.check_new(caller, TOKEN, name)
         if project not in caller.projects or role not in ROLES:
             raise InputError(
                 f"a token's project must be one of {', '.join(caller.projects)}, and its role one of {', '.join(ROLES)}"
             )
-        if not re.fullmatch("[0-9]{1,3}", days) or not 1 <= int(days) <= LONGEST_DAYS:
-            raise InputError(f"a token's lifetime must be 1 to {LONGEST_DAYS} days")
-        if not any(caller.may(role, project, branch) for branch in self.who(caller)["roles"][project]):
+        if not re.fullmatch("[0-9]{1,3}", days) or not 1 <= int(days) <= MAX_TOKEN_DAYS:
+            raise InputError(f"a token's lifetime must be 1 to {MAX_TOKEN_DAYS} days")
+        if not any(caller.has_role(role, project, branch) for branch in self.who(caller)["roles"][project]):
             raise Refused(
                 HTTPStatus.FORBIDDEN,
                 f"{caller.person} does not have the {role} role in {project}",
@@ -112,55 +112,59 @@ class Authenticator:
             )
         draft = Credential(TOKEN, caller.credential.person, caller.credential.keys, name, project, role)
         secret, token = self.credentials.issue(draft, int(days) * DAY_SECONDS)
-        self.audit.note(caller, f"created the token {name} with the {role} role", project)
-        return {**_told(token), "secret": secret}
+        self.audit.record(caller, f"created the token {name} with the {role} role", project)
+        return {**_public_fields(token), "secret": secret}
 
     def check_new(self, caller: Caller, kind: str, name: str) -> None:
         """Raise ``TrivetError`` unless the caller may create a token or passkey with this name."""
-        caller.need_browser()
+        caller.require_browser()
         if caller.credential.groups:
             raise Refused(
                 HTTPStatus.FORBIDDEN,
                 f"single sign-on users cannot create a {kind}, because it could outlast their group membership",
                 "ask a user with an SSH key",
             )
-        existing = [item.name for item in self.credentials.of(kind, caller.credential.person) if self._has_keys(item)]
+        existing = [
+            item.name for item in self.credentials.of_kind(kind, caller.credential.person) if self._has_keys(item)
+        ]
         if not _NAME.fullmatch(name):
             raise InputError(f"a {kind} name must be up to 40 letters, digits, spaces and . _ -")
         if name in existing:
             raise InputError(f"you already have a {kind} named {name}", "revoke it, or choose another name")
-        if len(existing) >= MOST:
-            raise InputError(f"you have reached the limit of {MOST} {kind}s", "revoke one")
+        if len(existing) >= MAX_PER_USER:
+            raise InputError(f"you have reached the limit of {MAX_PER_USER} {kind}s", "revoke one")
 
     def revoke(self, caller: Caller, id: str) -> Data:
         """Revoke a token or a passkey."""
-        caller.need_browser()
+        caller.require_browser()
         credential = next((item for item in self._revocable(caller) if item.id == id), None)
         if credential is None:
             raise Refused(HTTPStatus.NOT_FOUND, "token or passkey not found")
         self.credentials.revoke(credential)
-        self.audit.note(
+        self.audit.record(
             caller,
-            f"revoked the {credential.kind} {credential.name} of {from_variable(credential.person)}",
+            f"revoked the {credential.kind} {credential.name} of {decode_user(credential.person)}",
             credential.project,
         )
         return {}
 
     def _revocable(self, caller: Caller) -> list[Credential]:
-        credentials = filter(self._has_keys, (*self.credentials.of(TOKEN), *self.credentials.of(PASSKEY)))
+        credentials = filter(self._has_keys, (*self.credentials.of_kind(TOKEN), *self.credentials.of_kind(PASSKEY)))
         return [
-            item for item in credentials if item.person == caller.credential.person or caller.may(ADMIN, item.project)
+            item
+            for item in credentials
+            if item.person == caller.credential.person or caller.has_role(ADMIN, item.project)
         ]
 
     def _has_keys(self, credential: Credential) -> bool:
         return set(credential.keys) <= set(self.site.keys_of(credential.person))
 
-    def _unknown(self, kinds: tuple[str, ...]) -> Refused:
+    def _unauthorized(self, kinds: tuple[str, ...]) -> Refused:
         return Refused(
             HTTPStatus.UNAUTHORIZED, f"this {' or '.join(kinds)} is unknown or has expired", self.site.sign_in
         )
 
 
-def _told(item: Credential) -> Data:
-    fields = {key: getattr(item, key) for key in ("id", "kind", "name", "project", "role", "created", "expires")}
-    return {**fields, "person": from_variable(item.person)}
+def _public_fields(credential: Credential) -> Data:
+    fields = {key: getattr(credential, key) for key in ("id", "kind", "name", "project", "role", "created", "expires")}
+    return {**fields, "person": decode_user(credential.person)}

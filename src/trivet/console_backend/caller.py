@@ -9,7 +9,7 @@ from http import HTTPStatus
 
 from trivet.console_backend.credentials import TOKEN, Credential
 from trivet.console_backend.wire import Refused
-from trivet.model.roles import EVERY_BRANCH, OPERATOR, ROLES, Administrator, from_variable, role_of, suffices
+from trivet.model.roles import EVERY_BRANCH, OPERATOR, ROLES, Administrator, decode_user, includes_role, role_of
 from trivet.push.settings import Project, Settings
 
 
@@ -23,7 +23,7 @@ class Caller:
     @property
     def person(self) -> str:
         """The user's name: that of their SSH key, or an administrator."""
-        return from_variable(self.credential.person)
+        return decode_user(self.credential.person)
 
     @property
     def token(self) -> str:
@@ -37,19 +37,19 @@ class Caller:
         return {
             name: project
             for name, project in self.settings.projects.items()
-            if (is_administrator or self.person in project.pushers or self._of_groups(name))
+            if (is_administrator or self.person in project.pushers or self._group_roles(name))
             and self.credential.project in ("", name)
         }
 
     def role(self, project: str, branch: str = EVERY_BRANCH) -> str:
         """Return the caller's role on a branch of one of their projects."""
-        if group_roles := self._of_groups(project):
+        if group_roles := self._group_roles(project):
             return max(group_roles, key=ROLES.index)
         roles = self.projects[project].roles
         user_role = OPERATOR if isinstance(self.person, Administrator) else role_of(roles, self.person, branch)
         return min(user_role, self.credential.role, key=ROLES.index)
 
-    def _of_groups(self, project: str) -> list[str]:
+    def _group_roles(self, project: str) -> list[str]:
         roles_by_group = self.settings.openid.groups if self.settings.openid else {}
         return [
             roles_by_group[group][project]
@@ -57,18 +57,18 @@ class Caller:
             if project in roles_by_group.get(group, ())
         ]
 
-    def may(self, role: str, project: str, branch: str = EVERY_BRANCH) -> bool:
+    def has_role(self, role: str, project: str, branch: str = EVERY_BRANCH) -> bool:
         """Return whether the caller has at least this role."""
-        return project in self.projects and suffices(self.role(project, branch), role)
+        return project in self.projects and includes_role(self.role(project, branch), role)
 
-    def need(self, role: str, project: str, branch: str) -> None:
+    def require_role(self, role: str, project: str, branch: str) -> None:
         """Raise :class:`Refused` unless the caller has at least this role."""
-        if not self.may(role, project, branch):
+        if not self.has_role(role, project, branch):
             who = f"the token {self.token}" if self.token else self.person
             message = f"{who} has the {self.role(project, branch)} role on {branch}, but this requires {role}"
             raise Refused(HTTPStatus.FORBIDDEN, message, "ask an admin of the project")
 
-    def need_browser(self) -> None:
+    def require_browser(self) -> None:
         """Raise :class:`Refused` for a token, so that a leaked token cannot create more credentials."""
         if self.token:
             raise Refused(HTTPStatus.FORBIDDEN, "this action is not available with a token", "sign in with a browser")

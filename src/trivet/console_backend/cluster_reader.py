@@ -20,8 +20,8 @@ from trivet.node.status.assess import HealthReport
 from trivet.operations import backups, deploy
 from trivet.operations.variables import variables_of_inventory
 
-RUNS = 50
-GLANCE_SECONDS = 3600
+MAX_RUNS = 50
+OVERVIEW_SECONDS = 3600
 
 
 class ClusterReader(Protocol):
@@ -40,22 +40,22 @@ class ClusterReader(Protocol):
         """Return a run with its journal lines."""
 
 
-Open = Callable[[str], AbstractContextManager[ClusterReader]]
+ReaderFactory = Callable[[str], AbstractContextManager[ClusterReader]]
 
 
 @contextmanager
-def opened(inventory: str) -> Iterator[ClusterReader]:
+def open_cluster(inventory: str) -> Iterator[ClusterReader]:
     """Open a cluster over persistent SSH connections."""
     with Nodes(load_environment(inventory)) as nodes:
-        yield _OfNodes(nodes)
+        yield _NodeReader(nodes)
 
 
-def status_of(verdict: HealthReport) -> Data:
+def status_of(report: HealthReport) -> Data:
     """Return a health report as in ``trivet status --json``, with its notes under a separate key."""
-    return {**verdict.to_dict(), "notes": [asdict(item) for item in verdict.notes]}
+    return {**report.to_dict(), "notes": [asdict(item) for item in report.notes]}
 
 
-def shown(variables: Iterable[Variable]) -> list[Data]:
+def redacted(variables: Iterable[Variable]) -> list[Data]:
     """Return variables for display, with sensitive values removed."""
     return [
         {
@@ -68,16 +68,16 @@ def shown(variables: Iterable[Variable]) -> list[Data]:
     ]
 
 
-class _OfNodes:
+class _NodeReader:
     def __init__(self, nodes: Nodes) -> None:
         self._nodes = nodes
         self._environment = nodes.environment
-        self._written = self._last_written()
+        self._inventory_mtime = self._read_inventory_mtime()
 
     def outdated(self) -> bool:
-        return self._written != self._last_written()
+        return self._inventory_mtime != self._read_inventory_mtime()
 
-    def _last_written(self) -> float:
+    def _read_inventory_mtime(self) -> float:
         inventory = self._environment.inventory
         directory = inventory if inventory.is_dir() else inventory.parent
         return max(path.lstat().st_mtime for path in (inventory, *directory.glob("*"), *directory.glob("*_vars/**/*")))
@@ -86,15 +86,15 @@ class _OfNodes:
         readers: dict[str, Callable[[], Any]] = {
             "about": self._about,
             "status": lambda: status_of(observe(self._nodes).verdict),
-            "runs": lambda: [item.to_dict() for item in list_runs(self._nodes, RUNS)],
+            "runs": lambda: [item.to_dict() for item in list_runs(self._nodes, MAX_RUNS)],
             "releases": self._releases,
             "backups": self._backups,
-            "metrics": lambda: self.measured("overview", GLANCE_SECONDS) if self._is_measured else None,
+            "metrics": lambda: self.measured("overview", OVERVIEW_SECONDS) if self._has_metrics else None,
         }
         return readers[topic]()
 
     @property
-    def _is_measured(self) -> bool:
+    def _has_metrics(self) -> bool:
         return self._environment.terms[metrics.ENABLED]
 
     def measured(self, question: str, *arguments: str | int) -> Data:
@@ -111,8 +111,8 @@ class _OfNodes:
             "host": environment.domain,
             "provider": environment.provider,
             "backed_up": bool(environment.terms[ENABLED]),
-            "measured": self._is_measured,
-            "variables": shown(variables_of_inventory(environment).all().values()),
+            "measured": self._has_metrics,
+            "variables": redacted(variables_of_inventory(environment).all().values()),
         }
 
     def _releases(self) -> Data:
@@ -123,7 +123,7 @@ class _OfNodes:
     def _backups(self) -> Data:
         if not self._environment.terms[ENABLED]:
             return {"backups": [], "told": []}
-        listing = backups.listed(self._environment)
+        listing = backups.list_backups(self._environment)
         restorable = [
             {
                 "id": item.id,

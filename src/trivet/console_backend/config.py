@@ -16,7 +16,7 @@ from trivet.console_backend.wire import origin
 from trivet.errors import InputError
 from trivet.model import Environment
 from trivet.paths import environments_directory, state_directory
-from trivet.push.settings import ACTIVITIES, CONVERGE, FILE, Project, Settings, read_settings
+from trivet.push.settings import ACTIVITIES, CONVERGE_HINT, FILE, Project, Settings, read_settings
 
 KEYS = FILE.with_name("git-keys")
 OPENID_SECRET = FILE.with_name("openid-secret")
@@ -62,15 +62,15 @@ class Site:
         return [hashed(line.split()[-2]) for line in lines if line.endswith(f" {person}") and line[0] != "#"]
 
 
-def of_grid() -> Site:
+def grid_site() -> Site:
     """Return this grid machine's configuration, or raise ``InputError`` if its console is disabled."""
     if not (address := origin(read_settings().console)):
-        raise InputError("the console is not enabled on this machine: set grid_console: true", CONVERGE)
+        raise InputError("the console is not enabled on this machine: set grid_console: true", CONVERGE_HINT)
     registry = Registry(environments_directory())
     return Site(address, state_directory() / ".console", ACTIVITIES, read_settings, registry, KEYS, scoped=True)
 
 
-def of_controller(environment: Environment, port: int) -> Site:
+def controller_site(environment: Environment, port: int) -> Site:
     """Return the configuration for ``trivet console ENV``: one project, with one environment and no members."""
     name = re.sub(r"[^A-Za-z0-9._-]+", "-", environment.label).strip("-")
     settings = Settings({name: Project(name, {name: name}, ())}, 0.0)

@@ -18,7 +18,7 @@ LINK, SESSION, TOKEN, PASSKEY = "link", "session", "token", "passkey"
 LINK_SECONDS = 120
 SESSION_SECONDS = 12 * 3600
 DAY_SECONDS = 86400
-MOST = 50
+MAX_PER_USER = 50
 """Maximum number of credentials of each kind per user."""
 SECRET_BYTES = 32
 FORMAT = formats.Format()
@@ -29,7 +29,7 @@ class Credential:
     """The identity and permissions that a secret grants.
 
     Attributes:
-        person: The user, encoded by :func:`trivet.model.roles.to_variable`.
+        person: The user, encoded by :func:`trivet.model.roles.encode_user`.
         keys: Hashes of the user's SSH keys at creation. Removing any of them invalidates the credential, because that
             key may have created it.
         project: The project that a token is restricted to.
@@ -61,13 +61,13 @@ def hashed(text: str) -> str:
 class Credentials:
     """The credential files, in a directory that only its owner can read."""
 
-    def __init__(self, folder: Path) -> None:
-        self._directory = folder
-        folder.mkdir(parents=True, exist_ok=True, mode=0o700)
+    def __init__(self, directory: Path) -> None:
+        self._directory = directory
+        directory.mkdir(parents=True, exist_ok=True, mode=0o700)
 
     def issue(self, draft: Credential, seconds: float, secret: str = "") -> tuple[str, Credential]:
         """Create a credential, and return its secret, which is never stored. At the limit, revoke the user's oldest."""
-        for old in self.of(draft.kind, draft.person)[MOST - 1 :]:
+        for old in self.of_kind(draft.kind, draft.person)[MAX_PER_USER - 1 :]:
             self.revoke(old)
         secret = secret or f"trivet_{secrets.token_urlsafe(SECRET_BYTES)}"
         credential = replace(draft, id=hashed(secret), created=time.time(), expires=time.time() + seconds)
@@ -81,7 +81,7 @@ class Credentials:
         """Return the unexpired credential for a secret, if any."""
         return _read(self._directory / f"{hashed(secret)}.json")
 
-    def of(self, kind: str, person: str | None = None) -> list[Credential]:
+    def of_kind(self, kind: str, person: str | None = None) -> list[Credential]:
         """Return the credentials of a kind, optionally for one user, newest first."""
         credentials = (item for path in self._directory.glob("*.json") if (item := _read(path)))
         matching = (item for item in credentials if item.kind == kind and person in (None, item.person))

@@ -16,29 +16,31 @@ from trivet.console_backend.audit import Audit
 from trivet.console_backend.caller import Caller
 from trivet.console_backend.config import Site
 from trivet.console_backend.credentials import DAY_SECONDS, hashed
-from trivet.console_backend.environments import EnvironmentView, Places
+from trivet.console_backend.environments import Environments, EnvironmentView
 from trivet.console_backend.history import History
 from trivet.console_backend.plans import plan_of
 from trivet.console_backend.wire import Data, Refused
 from trivet.errors import InputError
-from trivet.model.action_table import BRANCH, FORMS, VERBS
+from trivet.model.action_table import ACTIONS, BRANCH, FORMS
 from trivet.model.roles import Administrator
-from trivet.push.activity import RUNNING, Record, new_name
+from trivet.push.activity import RUNNING, Record, new_activity_id
 
-MOST_RUNNING = 10
+MAX_RUNNING = 10
 """Maximum number of running activities per user."""
 
 
-class Orders:
+class Dispatcher:
     """Validates and starts actions, one at a time for each user."""
 
-    def __init__(self, site: Site, places: Places, history: History, audit: Audit, approvals: Approvals) -> None:
+    def __init__(
+        self, site: Site, environments: Environments, history: History, audit: Audit, approvals: Approvals
+    ) -> None:
         self._site = site
-        self._places = places
+        self._environments = environments
         self._history = history
         self._audit = audit
         self._approvals = approvals
-        self._turns: dict[str, threading.Lock] = {}
+        self._user_locks: dict[str, threading.Lock] = {}
 
     def begin(self, caller: Caller, environment: str, verb: str, values: Data, once: str) -> Data:
         """Start an activity, and return its description.
@@ -55,7 +57,7 @@ class Orders:
         request = (
             f"{key}:{hashed(json.dumps([once, environment, verb, arguments], sort_keys=True))[:32]}" if once else ""
         )
-        with self._turns.setdefault(caller.credential.person, threading.Lock()):
+        with self._user_locks.setdefault(caller.credential.person, threading.Lock()):
             activities = [item for item in self._history.records() if item.by == caller.person]
             for earlier in activities:
                 if once and earlier.request.startswith(key) and time.time() - earlier.began < DAY_SECONDS:
@@ -65,80 +67,80 @@ class Orders:
                             "this form or Idempotency-Key was already used for a different request",
                             "reload the form, or send a new key",
                         )
-                    return self._history.one(caller, earlier.id)
-            action = self._checked(caller, self._places.named(caller, environment), verb, arguments)
-            if sum(item.state == RUNNING for item in activities) >= MOST_RUNNING:
+                    return self._history.get(caller, earlier.id)
+            action = self._validate(caller, self._environments.find(caller, environment), verb, arguments)
+            if sum(item.state == RUNNING for item in activities) >= MAX_RUNNING:
                 raise Refused(
                     HTTPStatus.TOO_MANY_REQUESTS,
-                    f"you already have {MOST_RUNNING} running activities",
+                    f"you already have {MAX_RUNNING} running activities",
                     "wait for one to finish",
                 )
-            _need_consent(action, plan_of(self._site.program, caller, action), digest, confirm)
-            self._approvals.need(caller, action, digest)
-            return self._history.one(caller, self._start(caller, action, request))
+            _require_confirmation(action, plan_of(self._site.program, caller, action), digest, confirm)
+            self._approvals.require(caller, action, digest)
+            return self._history.get(caller, self._start(caller, action, request))
 
-    def _checked(self, caller: Caller, place: EnvironmentView, slug: str, given: Data) -> ActionRequest:
+    def _validate(self, caller: Caller, view: EnvironmentView, slug: str, arguments: Data) -> ActionRequest:
         names = [name for name, form in FORMS.items() if form.slug == slug]
         if not names:
             raise Refused(HTTPStatus.NOT_FOUND, f"unknown action: {slug[:40]}", "see /api/v1/openapi.json")
-        traits = self._places.traits(place)
+        traits = self._environments.traits(view)
         name = next((name for name in names if FORMS[name].takes in traits), names[0])
-        self._need(caller, name, place.project, [place.branch])
+        self._require_role(caller, name, view.project, [view.branch])
         if FORMS[name].takes not in traits:
             raise Refused(
-                HTTPStatus.CONFLICT, f"{slug} is not available for {place.branch}: it requires {FORMS[name].takes}"
+                HTTPStatus.CONFLICT, f"{slug} is not available for {view.branch}: it requires {FORMS[name].takes}"
             )
-        action = ActionRequest(name, place, FORMS[name].checked(given))
-        self._need(caller, name, place.project, action.branches)
-        choices = self._places.choices(caller, place)
+        action = ActionRequest(name, view, FORMS[name].checked(arguments))
+        self._require_role(caller, name, view.project, action.branches)
+        choices = self._environments.choices(caller, view)
         for item in action.form.arguments:
             if item.among and action.values[item.name] not in ("", *choices[item.among]):
                 raise InputError(f"{item.name} must be one of: {', '.join(choices[item.among]) or '(none available)'}")
         if name == BRANCH:
-            self._refuse_taken(caller, place.project, action.values["name"])
+            self._check_name_unused(caller, view.project, action.values["name"])
         return action
 
-    def _need(self, caller: Caller, name: str, project: str, branches: list[str]) -> None:
+    def _require_role(self, caller: Caller, name: str, project: str, branches: list[str]) -> None:
         try:
             for branch in branches:
-                caller.need(VERBS[name].role, project, branch)
+                caller.require_role(ACTIONS[name].role, project, branch)
         except Refused as refused:
-            self._audit.note(caller, f"was refused {FORMS[name].slug}: {refused.message}", project)
+            self._audit.record(caller, f"was refused {FORMS[name].slug}: {refused.message}", project)
             raise
 
-    def _refuse_taken(self, caller: Caller, project: str, branch: str) -> None:
+    def _check_name_unused(self, caller: Caller, project: str, branch: str) -> None:
         """Reject a name that is in use. That includes any project's environment IDs, which ``trivet`` also accepts."""
         ids = {item.id for item in self._site.registry.list()} if self._site.registry else set()
         if {branch, environment_id(project, branch)} & ids or branch in caller.projects[project].branches:
             raise Refused(HTTPStatus.CONFLICT, f"environment {branch} already exists", "choose another name")
 
-    def _start(self, caller: Caller, order: ActionRequest, request: str) -> str:
-        view, now = order.place, time.time()
-        branch = order.values["name"] if order.name == BRANCH else view.branch
+    def _start(self, caller: Caller, action: ActionRequest, request: str) -> str:
+        view, now = action.place, time.time()
+        branch = action.values["name"] if action.name == BRANCH else view.branch
         record = Record(
-            id=new_name(now),
-            kind=order.form.slug,
+            id=new_activity_id(now),
+            kind=action.form.slug,
             project=view.project,
             branch=branch,
-            environment=environment_id(view.project, branch) if order.name == BRANCH else view.id,
+            environment=environment_id(view.project, branch) if action.name == BRANCH else view.id,
             old="",
             new="",
             # The Git hook does not know OpenID Connect groups. The role was already checked for each affected branch.
             by=Administrator(caller.person) if caller.credential.groups else caller.person,
             state=RUNNING,
             began=now,
-            what=order.what,
+            what=action.what,
             token=caller.token,
             request=request,
         )
-        self._audit.note(caller, f"{branch}: {order.what}", view.project, record.id)
-        command = [*self._site.program, *order.words()]
+        self._audit.record(caller, f"{branch}: {action.what}", view.project, record.id)
+        command = [*self._site.program, *action.argv()]
         ended = view.watch.refresh if view.watch else lambda: None
-        runner.start(self._site.activities, record, command, order.piped, scoped=self._site.scoped, ended=ended)
+        runner.start(self._site.activities, record, command, action.piped, scoped=self._site.scoped, on_exit=ended)
         return record.id
 
 
-def _need_consent(order: ActionRequest, plan: Data | None, digest: object, confirm: object) -> None:
+def _require_confirmation(action: ActionRequest, plan: Data | None, digest: object, confirm: object) -> None:
     if plan and plan["refusals"]:
         raise Refused(HTTPStatus.CONFLICT, plan["refusals"][0]["reason"], plan["refusals"][0]["next"], plan)
     if plan and not digest:
@@ -150,10 +152,10 @@ def _need_consent(order: ActionRequest, plan: Data | None, digest: object, confi
         )
     if plan and digest != plan["digest"]:
         raise Refused(HTTPStatus.PRECONDITION_FAILED, "the plan has changed", "review the new plan", plan)
-    if order.form.typed and confirm != order.place.branch:
+    if action.form.typed and confirm != action.place.branch:
         raise Refused(
             HTTPStatus.BAD_REQUEST,
             "this action replaces or removes data",
-            f"confirm it with the name {order.place.branch}",
+            f"confirm it with the name {action.place.branch}",
             plan,
         )

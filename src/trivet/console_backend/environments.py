@@ -11,14 +11,14 @@ from http import HTTPStatus
 from trivet.branches.state import ACTIVE, INACTIVE, BranchEnvironment
 from trivet.branches.variables import variables_of
 from trivet.changes.rollout.change import Kind
-from trivet.changes.run.runs import OVER_STATES
+from trivet.changes.run.runs import FINAL_STATES
 from trivet.console_backend.caller import Caller
-from trivet.console_backend.cluster_reader import shown
+from trivet.console_backend.cluster_reader import redacted
 from trivet.console_backend.config import Site
 from trivet.console_backend.watch import Watch, Watches
 from trivet.console_backend.wire import Data, Refused
 from trivet.model.action import Trait
-from trivet.model.action_table import FORMS, MERGE, VERBS
+from trivet.model.action_table import ACTIONS, FORMS, MERGE
 
 STALE_SECONDS = 180.0
 """A health status older than this is treated as unknown."""
@@ -40,7 +40,7 @@ class EnvironmentView:
     watch: Watch | None = None
     own: BranchEnvironment | None = None
 
-    def known(self, topic: str) -> Data:
+    def latest(self, topic: str) -> Data:
         """Return a cluster's latest reading of a topic; empty for a branch."""
         return dict(self.watch.last(topic).value or {}) if self.watch else {}
 
@@ -52,10 +52,10 @@ class EnvironmentView:
     @property
     def unfinished(self) -> Data | None:
         """The rollout that is running or waiting to be resumed, if any."""
-        return next((run for run in self.runs if run["kind"] in tuple(Kind) and run["state"] not in OVER_STATES), None)
+        return next((run for run in self.runs if run["kind"] in tuple(Kind) and run["state"] not in FINAL_STATES), None)
 
 
-class Places:
+class Environments:
     """Finds and describes the environments of a site."""
 
     def __init__(self, site: Site, watches: Watches) -> None:
@@ -67,11 +67,11 @@ class Places:
         for name, project in caller.projects.items():
             for branch, label in project.branches.items():
                 inventory = self._site.inventory or label
-                yield EnvironmentView(label, name, branch, inventory, self._watches.of(inventory))
+                yield EnvironmentView(label, name, branch, inventory, self._watches.get(inventory))
             for item in self._site.registry.list(name) if self._site.registry else ():
                 yield EnvironmentView(item.id, name, item.branch, f"{name}:{item.id}", own=item)
 
-    def named(self, caller: Caller, name: str) -> EnvironmentView:
+    def find(self, caller: Caller, name: str) -> EnvironmentView:
         """Find an environment by ID, branch or PROJECT:BRANCH. Raise ``Refused`` unless exactly one matches."""
         views = list(self.all(caller))
         matches = [item for item in views if item.id == name]
@@ -82,9 +82,9 @@ class Places:
             raise Refused(HTTPStatus.NOT_FOUND, f"environment not found: {name[:200]}", "list the environments")
         return matches[0]
 
-    def traits(self, place: EnvironmentView) -> set[Trait]:
+    def traits(self, view: EnvironmentView) -> set[Trait]:
         """Return the action preconditions that an environment currently meets."""
-        if branch_state := place.own:
+        if branch_state := view.own:
             active = branch_state.state == ACTIVE
             traits = {
                 **dict.fromkeys((Trait.BRANCH, Trait.GIT, Trait.VARIABLES), True),
@@ -95,7 +95,7 @@ class Places:
                 Trait.CHILD: active and branch_state.parent is not None,
             }
         else:
-            about = place.known("about")
+            about = view.latest("about")
             machines = about.get("provider", "none") != "none"
             traits = {
                 Trait.CLUSTER: True,
@@ -104,40 +104,42 @@ class Places:
                 Trait.BACKUPS: about.get("backed_up", False),
                 Trait.METRICS: about.get("measured", False),
                 Trait.MACHINES: machines,
-                Trait.UNFINISHED: machines and place.unfinished is not None,
+                Trait.UNFINISHED: machines and view.unfinished is not None,
             }
         return {trait for trait, is_met in traits.items() if is_met}
 
-    def choices(self, caller: Caller, place: EnvironmentView) -> dict[str, list[str]]:
+    def choices(self, caller: Caller, view: EnvironmentView) -> dict[str, list[str]]:
         """Return the valid argument values by ``among`` key. Branches list the parent first and clusters last."""
-        parent = place.own.parent if place.own else None
-        others = [item for item in self.all(caller) if item.project == place.project and item.id != place.id]
+        parent = view.own.parent if view.own else None
+        others = [item for item in self.all(caller) if item.project == view.project and item.id != view.id]
         others.sort(key=lambda item: (item.branch != parent, item.own is None))
-        deployed = [run["what"].rpartition(" ")[2] for run in place.runs if run["state"] == "done"]
-        kept = place.known("releases").get("kept", [])
+        deployed = [run["what"].rpartition(" ")[2] for run in view.runs if run["state"] == "done"]
+        kept = view.latest("releases").get("kept", [])
         # Most recently active release first.
         instances = [*(name for release in deployed for name in kept if name.startswith(f"{release}-")), *kept]
         return {
-            "branches": [item.branch for item in others if caller.may(VERBS[MERGE].role, item.project, item.branch)],
-            "snapshots": list(place.own.snapshots) if place.own else [],
-            "nodes": place.known("about").get("nodes", []),
+            "branches": [
+                item.branch for item in others if caller.has_role(ACTIONS[MERGE].role, item.project, item.branch)
+            ],
+            "snapshots": list(view.own.snapshots) if view.own else [],
+            "nodes": view.latest("about").get("nodes", []),
             "instances": list(dict.fromkeys(instances)),
-            "backups": [item["id"] for item in place.known("backups").get("backups", ())],
+            "backups": [item["id"] for item in view.latest("backups").get("backups", ())],
         }
 
-    def listed(self, caller: Caller) -> Data:
+    def summaries(self, caller: Caller) -> Data:
         """Return a summary of each environment."""
         return {"environments": [_summary(view) for view in self.all(caller)]}
 
-    def described(self, caller: Caller, environment: str) -> Data:
+    def describe(self, caller: Caller, environment: str) -> Data:
         """Return an environment's details, and the actions currently available to the caller."""
-        view = self.named(caller, environment)
+        view = self.find(caller, environment)
         traits, choices = self.traits(view), self.choices(caller, view)
         actions = {
             form.slug: name
             for name, form in FORMS.items()
             if form.takes in traits
-            and caller.may(VERBS[name].role, view.project, view.branch)
+            and caller.has_role(ACTIONS[name].role, view.project, view.branch)
             and all(choices[item.among] for item in form.arguments if item.among and item.required)
         }
         details = {
@@ -147,7 +149,7 @@ class Places:
             "verbs": actions,
             "choices": choices,
             "variables": self._variables(view)
-            if caller.may(VERBS["variable list"].role, view.project, view.branch)
+            if caller.has_role(ACTIONS["variable list"].role, view.project, view.branch)
             else None,
         }
         if view.own:
@@ -156,32 +158,32 @@ class Places:
         status, backups = view.watch.last("status"), view.watch.last("backups")
         return {
             **details,
-            "size": view.known("about").get("size", ""),
+            "size": view.latest("about").get("size", ""),
             "machines": Trait.MACHINES in traits,
             "status": _status(view),
             "status_error": status.error
             or ("the last health check is out of date" if status.at and not _status(view) else ""),
             "looked": status.at,
             "looks": view.watch.looks,
-            "backed_up": view.known("about").get("backed_up"),
-            "backups": view.known("backups").get("backups"),
-            "backups_told": [backups.error] if backups.error else view.known("backups").get("told", []),
+            "backed_up": view.latest("about").get("backed_up"),
+            "backups": view.latest("backups").get("backups"),
+            "backups_told": [backups.error] if backups.error else view.latest("backups").get("told", []),
         }
 
-    def _variables(self, place: EnvironmentView) -> list[Data]:
-        if place.own and self._site.registry:
-            return shown(variables_of(self._site.registry.lineage(place.own)).values())
-        return list(place.known("about").get("variables", ()))
+    def _variables(self, view: EnvironmentView) -> list[Data]:
+        if view.own and self._site.registry:
+            return redacted(variables_of(self._site.registry.lineage(view.own)).values())
+        return list(view.latest("about").get("variables", ()))
 
 
-def _status(place: EnvironmentView) -> Data | None:
-    fresh = place.watch and time.time() - place.watch.last("status").at < STALE_SECONDS
-    return (place.known("status") or None) if fresh else None
+def _status(view: EnvironmentView) -> Data | None:
+    fresh = view.watch and time.time() - view.watch.last("status").at < STALE_SECONDS
+    return (view.latest("status") or None) if fresh else None
 
 
-def _summary(place: EnvironmentView) -> Data:
-    names = {"id": place.id, "project": place.project, "branch": place.branch}
-    if branch_state := place.own:
+def _summary(view: EnvironmentView) -> Data:
+    names = {"id": view.id, "project": view.project, "branch": view.branch}
+    if branch_state := view.own:
         state = "asleep" if branch_state.asleep and branch_state.state == ACTIVE else branch_state.state
         return {
             **names,
@@ -194,8 +196,8 @@ def _summary(place: EnvironmentView) -> Data:
     return {
         **names,
         "cluster": True,
-        "state": (_status(place) or {}).get("state", "unknown"),
+        "state": (_status(view) or {}).get("state", "unknown"),
         "parent": None,
-        "release": place.known("releases").get("current", ""),
-        "host": place.known("about").get("host", ""),
+        "release": view.latest("releases").get("current", ""),
+        "host": view.latest("about").get("host", ""),
     }

@@ -13,8 +13,8 @@ from http import HTTPStatus
 from trivet.console_backend.approvals import Approvals
 from trivet.console_backend.auth import Authenticator
 from trivet.console_backend.config import Site
-from trivet.console_backend.dispatcher import Orders
-from trivet.console_backend.environments import Places
+from trivet.console_backend.dispatcher import Dispatcher
+from trivet.console_backend.environments import Environments
 from trivet.console_backend.history import History
 from trivet.console_backend.openid import RelyingParty
 from trivet.console_backend.passkeys import Passkeys
@@ -23,23 +23,23 @@ from trivet.console_backend.watch import Watches
 from trivet.console_backend.wire import Data, Refused
 from trivet.errors import InputError
 
-CHANGES_A_MINUTE = 120
+MAX_CHANGES_PER_MINUTE = 120
 """Rate limit per user. Rejected requests count too."""
 _TYPES = {"str": str, "int": int, "Data": dict}
 
-Answerers = dict[str, Callable[..., Data]]
+Handlers = dict[str, Callable[..., Data]]
 
 
 class ConsoleBackend:
     """The request handlers by name: public, read-only, and changing."""
 
     def __init__(self, site: Site, watches: Watches) -> None:
-        authenticator = self._door = Authenticator(site)
-        passkeys, environments = Passkeys(authenticator), Places(site, watches)
+        authenticator = self._authenticator = Authenticator(site)
+        passkeys, environments = Passkeys(authenticator), Environments(site, watches)
         history = History(site.activities, environments)
         openid, approvals = RelyingParty(authenticator), Approvals(authenticator.audit)
         performance = Performance(environments)
-        self._open: Answerers = {
+        self._public: Handlers = {
             "ways in": openid.offered,
             "provider": openid.begin,
             "sign in by provider": openid.sign_in,
@@ -47,51 +47,51 @@ class ConsoleBackend:
             "challenge": passkeys.challenge,
             "sign in by passkey": passkeys.sign_in,
         }
-        self._reading: Answerers = {
+        self._reading: Handlers = {
             "who": authenticator.who,
             "approvals": approvals.waiting,
             "people": authenticator.people,
             "audit": authenticator.audit.read,
-            "environments": environments.listed,
-            "environment": environments.described,
-            "activities": history.listed,
-            "activity": history.one,
+            "environments": environments.summaries,
+            "environment": environments.describe,
+            "activities": history.recent,
+            "activity": history.get,
             "journal": history.journal,
             "log": history.log,
-            "glance": performance.glance,
+            "glance": performance.overview,
             "metrics": performance.metrics,
             "request": performance.request,
         }
-        self._changing: Answerers = {
-            "begin": Orders(site, environments, history, authenticator.audit, approvals).begin,
+        self._changing: Handlers = {
+            "begin": Dispatcher(site, environments, history, authenticator.audit, approvals).begin,
             "sign out": authenticator.sign_out,
-            "make token": authenticator.make_token,
-            "offer passkey": passkeys.offer,
+            "make token": authenticator.create_token,
+            "offer passkey": passkeys.registration_options,
             "add passkey": passkeys.add,
             "revoke": authenticator.revoke,
         }
         self._lock = threading.Lock()
         self._changes: dict[str, deque[float]] = {}
 
-    def answer(self, question: str, secret: str, values: Data) -> Data:
+    def handle(self, question: str, secret: str, values: Data) -> Data:
         """Authenticate and handle a request. Raise ``TrivetError`` if it is rejected."""
-        if question in self._open:
-            return checked_call(self._open[question], values)
-        caller = self._door.caller(secret)
+        if question in self._public:
+            return checked_call(self._public[question], values)
+        caller = self._authenticator.caller(secret)
         if question in self._reading:
             return checked_call(self._reading[question], values, caller)
         if question not in self._changing:
             raise InputError("unknown console backend request")
-        self._count(caller.credential.person)
+        self._check_rate_limit(caller.credential.person)
         return checked_call(self._changing[question], values, caller)
 
-    def _count(self, person: str) -> None:
+    def _check_rate_limit(self, person: str) -> None:
         with self._lock:
-            timestamps = self._changes.setdefault(person, deque(maxlen=CHANGES_A_MINUTE))
-            if len(timestamps) == CHANGES_A_MINUTE and time.monotonic() - timestamps[0] < 60:
+            timestamps = self._changes.setdefault(person, deque(maxlen=MAX_CHANGES_PER_MINUTE))
+            if len(timestamps) == MAX_CHANGES_PER_MINUTE and time.monotonic() - timestamps[0] < 60:
                 raise Refused(
                     HTTPStatus.TOO_MANY_REQUESTS,
-                    f"rate limit of {CHANGES_A_MINUTE} changes per minute exceeded",
+                    f"rate limit of {MAX_CHANGES_PER_MINUTE} changes per minute exceeded",
                     "wait a minute",
                 )
             timestamps.append(time.monotonic())

@@ -11,26 +11,26 @@ from pathlib import Path
 
 from trivet.console_backend import logs
 from trivet.console_backend.caller import Caller
-from trivet.console_backend.environments import EnvironmentView, Places
+from trivet.console_backend.environments import Environments, EnvironmentView
 from trivet.console_backend.wire import TAIL, Data, Refused
 from trivet.errors import InputError
 from trivet.model.labels import label
-from trivet.push.activity import RUNNING, Record, find, names
-from trivet.text import visible
+from trivet.push.activity import RUNNING, Record, activity_ids, find
+from trivet.text import escape_controls
 
-SHOWN = 50
-SEARCHED = 2000
+MAX_LISTED = 50
+MAX_SEARCHED = 2000
 """How many of the newest activities, across all projects, are searched."""
-BETWEEN = "~"
+RUN_ID_SEPARATOR = "~"
 """Separates the environment from the journal in a run's ID."""
 
 
 class History:
     """The activities and runs that a caller may see."""
 
-    def __init__(self, directory: Path, places: Places) -> None:
+    def __init__(self, directory: Path, environments: Environments) -> None:
         self._directory = directory
-        self._places = places
+        self._environments = environments
         self._ended: dict[str, Record] = {}
 
     def records(self) -> list[Record]:
@@ -38,37 +38,43 @@ class History:
         cached = self._ended
         records = [
             item
-            for name in names(self._directory)[:SEARCHED]
+            for name in activity_ids(self._directory)[:MAX_SEARCHED]
             if (item := cached.get(name) or find(self._directory, name))
         ]
         self._ended = {item.id: item for item in records if item.ended is not None}
         return records
 
-    def listed(self, caller: Caller, environment: str = "") -> Data:
+    def recent(self, caller: Caller, environment: str = "") -> Data:
         """Return the latest activities of one environment or of all, newest first."""
-        views = [self._places.named(caller, environment)] if environment else list(self._places.all(caller))
+        views = [self._environments.find(caller, environment)] if environment else list(self._environments.all(caller))
         projects = caller.projects
         visible_records = (item for item in self.records() if item.project in projects)
         records = list(
-            islice((item for item in visible_records if not environment or item.environment == views[0].id), SHOWN)
+            islice((item for item in visible_records if not environment or item.environment == views[0].id), MAX_LISTED)
         )
-        activities = [_of_record(item) for item in records]
+        activities = [_describe_record(item) for item in records]
         for view in views:
-            activities += [_of_run(view, run) for run in view.runs if not any(_made(item, run) for item in records)]
-        return {"activities": sorted(activities, key=lambda item: -item["began"])[:SHOWN]}
+            activities += [
+                _describe_run(view, run) for run in view.runs if not any(_owns_run(item, run) for item in records)
+            ]
+        return {"activities": sorted(activities, key=lambda item: -item["began"])[:MAX_LISTED]}
 
-    def one(self, caller: Caller, id: str) -> Data:
+    def get(self, caller: Caller, id: str) -> Data:
         """Return an activity or a run by ID."""
-        return _of_run(*self._run(caller, id)) if BETWEEN in id else _of_record(self._record(caller, id))
+        return (
+            _describe_run(*self._run(caller, id))
+            if RUN_ID_SEPARATOR in id
+            else _describe_record(self._record(caller, id))
+        )
 
     def journal(self, caller: Caller, id: str) -> Data:
         """Return the journal lines for an activity's chart; empty if it did not change a cluster."""
-        if BETWEEN in id:
+        if RUN_ID_SEPARATOR in id:
             matches = [self._run(caller, id)]
         else:
             record = self._record(caller, id)
-            views = (item for item in self._places.all(caller) if item.id == record.environment)
-            matches = [(view, run) for view in views for run in view.runs if _made(record, run)]
+            views = (item for item in self._environments.all(caller) if item.id == record.environment)
+            matches = [(view, run) for view in views for run in view.runs if _owns_run(record, run)]
         for view, run in matches:
             if view.watch and (journal := view.watch.journal(run)):
                 return {"lines": journal["lines"], "running": journal["state"] == RUNNING}
@@ -78,38 +84,38 @@ class History:
         """Return a log chunk: ``lines``, the offsets ``begin`` and ``next``, and whether ``more`` may follow."""
         if offset < TAIL:
             raise InputError("the offset must not be negative")
-        if BETWEEN in id:
+        if RUN_ID_SEPARATOR in id:
             journal, begin = self.journal(caller, id), max(offset, 0)
-            lines = [_in_words(line) for line in journal["lines"][begin:]]
+            lines = [_format_line(line) for line in journal["lines"][begin:]]
             return {"lines": lines, "begin": begin, "next": begin + len(lines), "more": journal["running"]}
         # Read the state before the log, so that no line written just before the end is missed.
         running = self._record(caller, id).state == RUNNING
         path = self._directory / f"{id}.log"
         if not path.is_file():
             return {"lines": [], "begin": 0, "next": 0, "more": False}
-        lines, begin, end = logs.piece(path, offset, ended=not running)
+        lines, begin, end = logs.read_chunk(path, offset, ended=not running)
         return {"lines": lines, "begin": begin, "next": end, "more": running or end < path.stat().st_size}
 
     def _record(self, caller: Caller, id: str) -> Record:
         record = find(self._directory, id)
         if record is None or record.project not in caller.projects:
-            raise _unknown(id)
+            raise _not_found(id)
         return record
 
     def _run(self, caller: Caller, id: str) -> tuple[EnvironmentView, Data]:
-        environment, _, journal = id.partition(BETWEEN)
-        view = self._places.named(caller, environment)
+        environment, _, journal = id.partition(RUN_ID_SEPARATOR)
+        view = self._environments.find(caller, environment)
         for run in view.runs:
             if run["id"] == journal:
                 return view, run
-        raise _unknown(id)
+        raise _not_found(id)
 
 
-def _unknown(id: str) -> Refused:
+def _not_found(id: str) -> Refused:
     return Refused(HTTPStatus.NOT_FOUND, f"activity not found: {id[:200]}", "list the activities")
 
 
-def _made(record: Record, run: Data) -> bool:
+def _owns_run(record: Record, run: Data) -> bool:
     """Return whether an activity's command was a run's last owner. Times are compared too, since PIDs are reused."""
     if not record.process or not run["began"] or not run["owner"].endswith(f"@{socket.gethostname()}:{record.process}"):
         return False
@@ -118,7 +124,7 @@ def _made(record: Record, run: Data) -> bool:
     )
 
 
-def _of_record(record: Record) -> Data:
+def _describe_record(record: Record) -> Data:
     keys = ("id", "kind", "project", "branch", "environment", "by", "token", "state", "began", "ended", "verdict")
     return {
         **{key: getattr(record, key) for key in keys},
@@ -126,14 +132,14 @@ def _of_record(record: Record) -> Data:
     }
 
 
-def _of_run(place: EnvironmentView, run: Data) -> Data:
+def _describe_run(view: EnvironmentView, run: Data) -> Data:
     began = run["began"] or 0.0
     return {
         **{key: run[key] for key in ("kind", "what", "state")},
-        "id": f"{place.id}{BETWEEN}{run['id']}",
-        "project": place.project,
-        "branch": place.branch,
-        "environment": place.id,
+        "id": f"{view.id}{RUN_ID_SEPARATOR}{run['id']}",
+        "project": view.project,
+        "branch": view.branch,
+        "environment": view.id,
         "by": run["owner"].partition(":")[0],
         "token": "",
         "began": began,
@@ -142,11 +148,11 @@ def _of_run(place: EnvironmentView, run: Data) -> Data:
     }
 
 
-def _in_words(line: Data) -> str:
+def _format_line(line: Data) -> str:
     parts = [
         label(str(line[key])) if key in ("step", "state") else str(line[key])
         for key in ("node", "step", "kind", "when", "state", "text", "error")
         if line.get(key)
     ]
     duration = [f"in {line['seconds']} s"] if line.get("seconds") else []
-    return visible(" ".join([time.strftime("%H:%M:%S ", time.gmtime(line.get("at", 0))), *parts, *duration]))
+    return escape_controls(" ".join([time.strftime("%H:%M:%S ", time.gmtime(line.get("at", 0))), *parts, *duration]))

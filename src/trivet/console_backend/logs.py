@@ -7,12 +7,12 @@ import os
 from pathlib import Path
 
 from trivet.console_backend.wire import TAIL, TAIL_LINES
-from trivet.text import visible
+from trivet.text import escape_controls
 
-PIECE_BYTES = 2**19
+CHUNK_BYTES = 2**19
 
 
-def piece(path: Path, offset: int, *, ended: bool) -> tuple[list[str], int, int]:
+def read_chunk(path: Path, offset: int, *, ended: bool) -> tuple[list[str], int, int]:
     """Return lines with control characters escaped, and the offsets before and after them.
 
     Args:
@@ -20,9 +20,9 @@ def piece(path: Path, offset: int, *, ended: bool) -> tuple[list[str], int, int]
     """
     with path.open("rb") as file:
         size = os.fstat(file.fileno()).st_size
-        begin = file.seek(max(0, size - PIECE_BYTES) if offset == TAIL else min(offset, size))
-        data = file.read(PIECE_BYTES)
-    is_overlong_line = len(data) == PIECE_BYTES and b"\n" not in data
+        begin = file.seek(max(0, size - CHUNK_BYTES) if offset == TAIL else min(offset, size))
+        data = file.read(CHUNK_BYTES)
+    is_overlong_line = len(data) == CHUNK_BYTES and b"\n" not in data
     if not (is_overlong_line or (ended and begin + len(data) >= size)):
         data = data[: data.rfind(b"\n") + 1]
     end = begin + len(data)
@@ -32,4 +32,8 @@ def piece(path: Path, offset: int, *, ended: bool) -> tuple[list[str], int, int]
         begin += sum(len(line) + 1 for line in lines[:dropped])
         lines = lines[dropped:]
     # For a progress bar, keep only the text after the last carriage return.
-    return [visible(line.rstrip(b"\r").rpartition(b"\r")[2].decode(errors="replace")) for line in lines], begin, end
+    return (
+        [escape_controls(line.rstrip(b"\r").rpartition(b"\r")[2].decode(errors="replace")) for line in lines],
+        begin,
+        end,
+    )

@@ -22,21 +22,21 @@ from trivet.console_backend.credentials import SECRET_BYTES, SESSION, Credential
 from trivet.console_backend.wire import OPENID_PATH, Data, Refused
 from trivet.push.settings import OpenId
 
-ANSWER_SECONDS = 15
-CLOCKS_SECONDS = 60
-LARGEST_BYTES = 2**20
+TIMEOUT_SECONDS = 15
+CLOCK_SKEW_SECONDS = 60
+MAX_RESPONSE_BYTES = 2**20
 ALGORITHMS = ("RS256", "PS256", "ES256", "EdDSA")
-MARK = "openid:"
+USER_PREFIX = "openid:"
 """Prefix of OpenID Connect user names, so that they cannot match an SSH key's name or an administrator."""
 
 
 class RelyingParty:
     """The OpenID Connect client for the configured provider."""
 
-    def __init__(self, door: Authenticator) -> None:
-        self._door = door
-        self._site = door.site
-        self._back = f"{door.site.address}{OPENID_PATH}"
+    def __init__(self, authenticator: Authenticator) -> None:
+        self._authenticator = authenticator
+        self._site = authenticator.site
+        self._redirect_uri = f"{authenticator.site.address}{OPENID_PATH}"
         self._discovered: dict[str, Data] = {}
 
     def offered(self) -> Data:
@@ -50,7 +50,7 @@ class RelyingParty:
         query = {
             "response_type": "code",
             "client_id": config.client,
-            "redirect_uri": self._back,
+            "redirect_uri": self._redirect_uri,
             "scope": scopes(config.scope, provider),
             "state": hashed(f"state {verifier}"),
             "nonce": hashed(f"nonce {verifier}"),
@@ -64,10 +64,10 @@ class RelyingParty:
         """Validate the provider's response, and create a session with those of the user's groups that have a role."""
         config, provider = self._provider()
         if not (code and verifier) or state != hashed(f"state {verifier}"):
-            raise _refused("the provider denied the sign-in, or it was not started in this browser")
+            raise _forbidden("the provider denied the sign-in, or it was not started in this browser")
         try:
-            token = self._exchanged(config, provider, code, verifier)
-            keys = jwt.PyJWKSet.from_dict(_fetched(Request(provider["jwks_uri"])))
+            token = self._exchange_code(config, provider, code, verifier)
+            keys = jwt.PyJWKSet.from_dict(_fetch_json(Request(provider["jwks_uri"])))
             key_id = jwt.get_unverified_header(token).get("kid")
             claims = jwt.decode(
                 token,
@@ -76,37 +76,44 @@ class RelyingParty:
                 {"require": ["exp", "iat", "sub", "nonce"]},
                 audience=config.client,
                 issuer=config.issuer,
-                leeway=CLOCKS_SECONDS,
+                leeway=CLOCK_SKEW_SECONDS,
             )
         except (jwt.PyJWTError, KeyError, TypeError) as error:
-            raise _refused(f"the provider's token is invalid: {error}") from error
+            raise _forbidden(f"the provider's token is invalid: {error}") from error
         if claims["nonce"] != hashed(f"nonce {verifier}") or claims.get("azp", config.client) != config.client:
-            raise _refused("the provider's token belongs to a different sign-in")
+            raise _forbidden("the provider's token belongs to a different sign-in")
         name = str((claims.get("email_verified") is True and claims.get("email")) or claims["sub"])
         claimed_groups = claims.get("groups")
         groups = [group for group in config.groups if isinstance(claimed_groups, list) and group in claimed_groups]
-        caller = Caller(Credential(SESSION, MARK + quote(name, safe="@+|")[:255], groups=groups), self._site.settings())
+        caller = Caller(
+            Credential(SESSION, USER_PREFIX + quote(name, safe="@+|")[:255], groups=groups), self._site.settings()
+        )
         if not caller.projects and not isinstance(claimed_groups, list):
-            raise _refused(
+            raise _forbidden(
                 f"the provider's token for {caller.person} has no `groups` claim: configure the provider to send it"
             )
         if not caller.projects:
-            raise _refused(f"no group of {caller.person} has a role")
-        return self._door.admit(caller, "OpenID Connect")
+            raise _forbidden(f"no group of {caller.person} has a role")
+        return self._authenticator.create_session(caller, "OpenID Connect")
 
-    def _exchanged(self, wanted: OpenId, provider: Data, code: str, verifier: str) -> str:
-        form = {"grant_type": "authorization_code", "code": code, "redirect_uri": self._back, "code_verifier": verifier}
+    def _exchange_code(self, config: OpenId, provider: Data, code: str, verifier: str) -> str:
+        form = {
+            "grant_type": "authorization_code",
+            "code": code,
+            "redirect_uri": self._redirect_uri,
+            "code_verifier": verifier,
+        }
         secret = self._site.openid_secret.read_text(encoding="utf-8").strip()
-        login = base64.b64encode(f"{quote(wanted.client, safe='')}:{quote(secret, safe='')}".encode()).decode()
+        login = base64.b64encode(f"{quote(config.client, safe='')}:{quote(secret, safe='')}".encode()).decode()
         request = Request(provider["token_endpoint"], urlencode(form).encode())
         request.add_unredirected_header("Authorization", f"Basic {login}")
-        return str(_fetched(request)["id_token"])
+        return str(_fetch_json(request)["id_token"])
 
     def _provider(self) -> tuple[OpenId, Data]:
         if (config := self._site.settings().openid) is None:
             raise Refused(HTTPStatus.NOT_FOUND, "OpenID Connect is not configured for this console", self._site.sign_in)
         if config.issuer not in self._discovered:
-            metadata = _fetched(Request(f"{config.issuer.rstrip('/')}/.well-known/openid-configuration"))
+            metadata = _fetch_json(Request(f"{config.issuer.rstrip('/')}/.well-known/openid-configuration"))
             addresses = (
                 metadata.get(key) for key in ("issuer", "authorization_endpoint", "token_endpoint", "jwks_uri")
             )
@@ -114,7 +121,7 @@ class RelyingParty:
                 metadata.get("issuer") != config.issuer
                 or len({str(address).partition(":")[0] for address in addresses}) != 1
             ):
-                raise _refused("the provider's configuration has a different issuer, or an endpoint without TLS")
+                raise _forbidden("the provider's configuration has a different issuer, or an endpoint without TLS")
             self._discovered[config.issuer] = metadata
         return config, self._discovered[config.issuer]
 
@@ -126,13 +133,15 @@ def scopes(configured: str, provider: Data) -> str:
     return f"{configured} groups" if is_added else configured
 
 
-def _fetched(request: Request) -> Data:
+def _fetch_json(request: Request) -> Data:
     try:
-        with urlopen(request, timeout=ANSWER_SECONDS) as response:
-            return dict(json.loads(response.read(LARGEST_BYTES)))
+        with urlopen(request, timeout=TIMEOUT_SECONDS) as response:
+            return dict(json.loads(response.read(MAX_RESPONSE_BYTES)))
     except (OSError, ValueError, TypeError) as error:
-        raise _refused(f"{request.full_url} did not return a valid response: {error}") from error
+        raise _forbidden(f"{request.full_url} did not return a valid response: {error}") from error
 
 
-def _refused(why: str) -> Refused:
-    return Refused(HTTPStatus.FORBIDDEN, why, "sign in again, or ask an operator to check the grid_openid_… variables")
+def _forbidden(reason: str) -> Refused:
+    return Refused(
+        HTTPStatus.FORBIDDEN, reason, "sign in again, or ask an operator to check the grid_openid_… variables"
+    )

@@ -20,85 +20,85 @@ from trivet.console_backend.wire import Data, Refused
 from trivet.errors import InputError
 
 PASSKEY_SECONDS = 3660 * DAY_SECONDS
-MOST_CHALLENGES = 10000
-_UNFIT = (WebAuthnException, ValueError, KeyError, TypeError)
+MAX_CHALLENGES = 10000
+_VERIFICATION_ERRORS = (WebAuthnException, ValueError, KeyError, TypeError)
 _VERIFIED = structs.UserVerificationRequirement.REQUIRED
 
 
 class Passkeys:
     """Passkey registration and authentication. Challenges are single-use, and expire like sign-in links."""
 
-    def __init__(self, door: Authenticator) -> None:
-        self._door = door
-        self._site = door.site
+    def __init__(self, authenticator: Authenticator) -> None:
+        self._authenticator = authenticator
+        self._site = authenticator.site
         self._lock = threading.Lock()
         self._challenges: dict[bytes, tuple[str, float]] = {}
 
-    def offer(self, caller: Caller, name: str) -> Data:
+    def registration_options(self, caller: Caller, name: str) -> Data:
         """Return the options that a browser needs to create a passkey."""
-        self._door.check_new(caller, PASSKEY, name)
+        self._authenticator.check_new(caller, PASSKEY, name)
         selection = structs.AuthenticatorSelectionCriteria(
             resident_key=structs.ResidentKeyRequirement.REQUIRED, user_verification=_VERIFIED
         )
         options = webauthn.generate_registration_options(
             rp_id=self._site.host, rp_name="Trivet", user_name=caller.person, authenticator_selection=selection
         )
-        self._keep(options.challenge, caller.credential.id)
+        self._store_challenge(options.challenge, caller.credential.id)
         return dict(json.loads(webauthn.options_to_json(options)))
 
     def add(self, caller: Caller, name: str, challenge: str, answer: str) -> Data:
         """Verify and store a newly created passkey."""
-        self._door.check_new(caller, PASSKEY, name)
+        self._authenticator.check_new(caller, PASSKEY, name)
         try:
             registration = webauthn.verify_registration_response(
                 credential=answer,
-                expected_challenge=self._take(challenge, caller.credential.id),
+                expected_challenge=self._consume_challenge(challenge, caller.credential.id),
                 expected_rp_id=self._site.host,
                 expected_origin=self._site.address,
                 require_user_verification=True,
             )
-        except _UNFIT as error:
+        except _VERIFICATION_ERRORS as error:
             raise InputError(f"the passkey was rejected: {error}", "add it again") from error
         handle = f"{PASSKEY}:{bytes_to_base64url(registration.credential_id)}"
-        if self._door.credentials.find(handle):
+        if self._authenticator.credentials.find(handle):
             raise InputError("this passkey is already registered")
         session, key = caller.credential, bytes_to_base64url(registration.credential_public_key)
         draft = Credential(PASSKEY, session.person, session.keys, name, public_key=key, count=registration.sign_count)
-        self._door.credentials.issue(draft, PASSKEY_SECONDS, handle)
-        self._door.audit.note(caller, f"added the passkey {name}")
+        self._authenticator.credentials.issue(draft, PASSKEY_SECONDS, handle)
+        self._authenticator.audit.record(caller, f"added the passkey {name}")
         return {}
 
     def challenge(self) -> Data:
         """Return the options that a browser needs to sign in."""
         options = webauthn.generate_authentication_options(rp_id=self._site.host, user_verification=_VERIFIED)
-        self._keep(options.challenge, "")
+        self._store_challenge(options.challenge, "")
         return dict(json.loads(webauthn.options_to_json(options)))
 
     def sign_in(self, challenge: str, answer: str) -> Data:
         """Verify a signed challenge, and create a session."""
         try:
-            caller = self._door.caller(f"{PASSKEY}:{json.loads(answer)['id']}", (PASSKEY,))
+            caller = self._authenticator.caller(f"{PASSKEY}:{json.loads(answer)['id']}", (PASSKEY,))
             signed = webauthn.verify_authentication_response(
                 credential=answer,
-                expected_challenge=self._take(challenge, ""),
+                expected_challenge=self._consume_challenge(challenge, ""),
                 expected_rp_id=self._site.host,
                 expected_origin=self._site.address,
                 credential_public_key=base64url_to_bytes(caller.credential.public_key),
                 credential_current_sign_count=caller.credential.count,
                 require_user_verification=True,
             )
-        except _UNFIT as error:
+        except _VERIFICATION_ERRORS as error:
             raise Refused(HTTPStatus.UNAUTHORIZED, f"the passkey was rejected: {error}", self._site.sign_in) from error
-        self._door.credentials.save(replace(caller.credential, count=signed.new_sign_count))
-        return self._door.admit(caller, f"the passkey {caller.credential.name}")
+        self._authenticator.credentials.save(replace(caller.credential, count=signed.new_sign_count))
+        return self._authenticator.create_session(caller, f"the passkey {caller.credential.name}")
 
-    def _keep(self, challenge: bytes, session: str) -> None:
+    def _store_challenge(self, challenge: bytes, session: str) -> None:
         with self._lock:
             self._challenges[challenge] = session, time.monotonic() + LINK_SECONDS
-            if len(self._challenges) > MOST_CHALLENGES:
+            if len(self._challenges) > MAX_CHALLENGES:
                 del self._challenges[next(iter(self._challenges))]
 
-    def _take(self, text: str, session: str) -> bytes:
+    def _consume_challenge(self, text: str, session: str) -> bytes:
         challenge = base64url_to_bytes(text)
         with self._lock:
             owner, expires = self._challenges.pop(challenge, ("", 0.0))

@@ -6,51 +6,55 @@ from __future__ import annotations
 from http import HTTPStatus
 
 from trivet.console_backend.caller import Caller
-from trivet.console_backend.environments import EnvironmentView, Places
+from trivet.console_backend.environments import Environments, EnvironmentView
 from trivet.console_backend.wire import PERIODS, Data, Refused
 from trivet.errors import InputError
-from trivet.model.action_table import VERBS
+from trivet.model.action_table import ACTIONS
 
-PRIVATE = ("statements", "errors", "requests")
+RESTRICTED_KEYS = ("statements", "errors", "requests")
 
 
 class Performance:
     """Serves metrics through the cluster watchers."""
 
-    def __init__(self, places: Places) -> None:
-        self._places = places
+    def __init__(self, environments: Environments) -> None:
+        self._environments = environments
 
-    def glance(self, caller: Caller, environment: str) -> Data:
+    def overview(self, caller: Caller, environment: str) -> Data:
         """Return the cached metrics of the last hour, without blocking."""
-        view = self._places.named(caller, environment)
+        view = self._environments.find(caller, environment)
         reading = view.watch.last("metrics") if view.watch else None
         return {
-            "metrics": _for(caller, view, reading.value) if reading and reading.value else None,
+            "metrics": _filter_for_caller(caller, view, reading.value) if reading and reading.value else None,
             "metrics_error": reading.error if reading else "",
-            "measured": view.known("about").get("measured"),
+            "measured": view.latest("about").get("measured"),
         }
 
     def metrics(self, caller: Caller, environment: str, since: str, route: str) -> Data:
         """Return the metrics of a period, for all routes or for one."""
         if since not in PERIODS:
             raise InputError(f"since must be one of: {', '.join(PERIODS)}")
-        view = self._places.named(caller, environment)
+        view = self._environments.find(caller, environment)
         query = ("route", route, PERIODS[since]) if route else ("overview", PERIODS[since])
-        return _for(caller, view, _asked(view, *query))
+        return _filter_for_caller(caller, view, _query(view, *query))
 
     def request(self, caller: Caller, environment: str, id: str) -> Data:
         """Return the trace of one request."""
-        view = self._places.named(caller, environment)
-        caller.need(VERBS["logs"].role, view.project, view.branch)
-        return _asked(view, "request", id)
+        view = self._environments.find(caller, environment)
+        caller.require_role(ACTIONS["logs"].role, view.project, view.branch)
+        return _query(view, "request", id)
 
 
-def _asked(place: EnvironmentView, *question: str | int) -> Data:
-    if place.watch is None:
-        raise Refused(HTTPStatus.NOT_FOUND, f"{place.branch} is not a cluster, and only clusters record metrics")
-    return place.watch.measured(*question)
+def _query(view: EnvironmentView, *question: str | int) -> Data:
+    if view.watch is None:
+        raise Refused(HTTPStatus.NOT_FOUND, f"{view.branch} is not a cluster, and only clusters record metrics")
+    return view.watch.query_metrics(*question)
 
 
-def _for(caller: Caller, place: EnvironmentView, found: Data) -> Data:
-    is_allowed = caller.may(VERBS["logs"].role, place.project, place.branch)
-    return {**found, **({} if is_allowed else {key: [] for key in PRIVATE if key in found}), "withheld": not is_allowed}
+def _filter_for_caller(caller: Caller, view: EnvironmentView, metrics: Data) -> Data:
+    is_allowed = caller.has_role(ACTIONS["logs"].role, view.project, view.branch)
+    return {
+        **metrics,
+        **({} if is_allowed else {key: [] for key in RESTRICTED_KEYS if key in metrics}),
+        "withheld": not is_allowed,
+    }

@@ -11,7 +11,7 @@ from trivet.changes.deploy.plan import DEPLOY_STEPS, ROLLBACK_STEPS, WHAT_HAPPEN
 from trivet.console_backend.action import ActionRequest
 from trivet.console_backend.caller import Caller
 from trivet.console_backend.credentials import hashed
-from trivet.console_backend.runner import complaint
+from trivet.console_backend.runner import parse_error
 from trivet.console_backend.wire import Data, Refused
 from trivet.model.action import Trait
 from trivet.model.action_table import MERGE, RECOVER, ROLLBACK
@@ -20,27 +20,27 @@ from trivet.push.merge import Branches
 PLAN_SECONDS = 240.0
 
 
-def plan_of(program: tuple[str, ...], caller: Caller, order: ActionRequest) -> Data | None:
+def plan_of(program: tuple[str, ...], caller: Caller, action: ActionRequest) -> Data | None:
     """Return the current plan for an action, or None if it needs none. This changes nothing.
 
     The keys are ``summary``, ``subjects`` and ``steps`` (lists of ``name`` and ``what``), ``warnings``, ``refusals``,
     ``expected_seconds`` and ``digest``.
     """
-    project = caller.projects[order.place.project]
-    if not order.form.planned or (order.name == MERGE and order.values["target"] not in project.branches):
+    project = caller.projects[action.place.project]
+    if not action.form.planned or (action.name == MERGE and action.values["target"] not in project.branches):
         return None
-    if order.name == MERGE:
-        fields = _of_merge(Branches(project.repository, caller.person), order.place.branch, order.values["target"])
-    elif order.name == ROLLBACK:
-        fields = _of_rollback(order)
-    elif order.form.takes is Trait.UNFINISHED:
-        run = order.place.unfinished or {}
-        fields = {"summary": f"{order.what}: {run.get('what')}", "subjects": [_row(run.get("id"), run.get("state"))]}
+    if action.name == MERGE:
+        fields = _merge_plan(Branches(project.repository, caller.person), action.place.branch, action.values["target"])
+    elif action.name == ROLLBACK:
+        fields = _rollback_plan(action)
+    elif action.form.takes is Trait.UNFINISHED:
+        run = action.place.unfinished or {}
+        fields = {"summary": f"{action.what}: {run.get('what')}", "subjects": [_row(run.get("id"), run.get("state"))]}
     else:
-        fields = (_of_recovery if order.name == RECOVER else _of_change)(_asked(program, order))
+        fields = (_recovery_plan if action.name == RECOVER else _change_plan)(_run_plan_command(program, action))
     plan = {"subjects": [], "steps": [], "warnings": [], "refusals": [], "expected_seconds": None, **fields}
     # The digest omits warnings and durations, whose numbers vary between calls.
-    confirmed = [order.words(), *(plan[key] for key in ("summary", "subjects", "steps"))]
+    confirmed = [action.argv(), *(plan[key] for key in ("summary", "subjects", "steps"))]
     return {**plan, "digest": hashed(json.dumps(confirmed))[:32]}
 
 
@@ -52,7 +52,7 @@ def _steps(steps: tuple[DeployStep, ...]) -> list[Data]:
     return [_row(step, WHAT_HAPPENS[step]) for step in steps]
 
 
-def _of_merge(branches: Branches, source: str, target: str) -> Data:
+def _merge_plan(branches: Branches, source: str, target: str) -> Data:
     commits = branches.ahead(source, target)
     return {
         "summary": f"merge {source} into {target}, now at {str(branches.commit(target))[:7]}, and deploy it",
@@ -62,9 +62,9 @@ def _of_merge(branches: Branches, source: str, target: str) -> Data:
     }
 
 
-def _of_rollback(order: ActionRequest) -> Data:
+def _rollback_plan(action: ActionRequest) -> Data:
     return {
-        "summary": f"activate {order.values['instance']} instead of {order.place.known('releases').get('current')}",
+        "summary": f"activate {action.values['instance']} instead of {action.place.latest('releases').get('current')}",
         "steps": _steps(ROLLBACK_STEPS),
         "warnings": [
             "the database and the Git branch are not changed",
@@ -73,36 +73,36 @@ def _of_rollback(order: ActionRequest) -> Data:
     }
 
 
-def _of_recovery(said: Data) -> Data:
-    steps = said["steps"]
+def _recovery_plan(output: Data) -> Data:
+    steps = output["steps"]
     return {
         "summary": "run the agents' repairs",
         "subjects": [_row(step["node"], " ".join(step["order"])) for step in steps if step["order"]],
-        "warnings": [*(f"{step['node']}: {step['reason']}" for step in steps), *said["silent"].values()],
+        "warnings": [*(f"{step['node']}: {step['reason']}" for step in steps), *output["silent"].values()],
         "refusals": [] if steps else [{"reason": "there is nothing to recover", "next": None}],
     }
 
 
-def _of_change(said: Data) -> Data:
+def _change_plan(output: Data) -> Data:
     """Convert the plan of a rollout, a deploy or a restore."""
     labels = {"backup": "backup", "customers": "customer impact", "kept": "replaced data is kept"}
-    unverified = ["this backup has not been verified"] if said.get("proven") is False else []
+    unverified = ["this backup has not been verified"] if output.get("proven") is False else []
     return {
-        "summary": said.get("purpose") or said["change"]["summary"],
+        "summary": output.get("purpose") or output["change"]["summary"],
         "subjects": [
-            *(_row(node["name"], node["reason"]) for node in said.get("nodes", ())),
-            *(_row(name, said[key]) for key, name in labels.items() if said.get(key)),
+            *(_row(node["name"], node["reason"]) for node in output.get("nodes", ())),
+            *(_row(name, output[key]) for key, name in labels.items() if output.get(key)),
         ],
-        "steps": [_row(step["step"], step["what"]) for step in said["steps"]],
-        "warnings": [*said.get("warnings", ()), *unverified],
-        "refusals": said["refusals"],
-        "expected_seconds": said.get("expected_seconds"),
+        "steps": [_row(step["step"], step["what"]) for step in output["steps"]],
+        "warnings": [*output.get("warnings", ()), *unverified],
+        "refusals": output["refusals"],
+        "expected_seconds": output.get("expected_seconds"),
     }
 
 
-def _asked(program: tuple[str, ...], order: ActionRequest) -> Data:
+def _run_plan_command(program: tuple[str, ...], action: ActionRequest) -> Data:
     """Run the command with ``--plan``, and return its JSON output."""
-    command = [*program, *(word for word in order.words("--plan", "--json") if word != "--yes")]
+    command = [*program, *(word for word in action.argv("--plan", "--json") if word != "--yes")]
     try:
         result = subprocess.run(
             command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PLAN_SECONDS, check=False
@@ -111,9 +111,9 @@ def _asked(program: tuple[str, ...], order: ActionRequest) -> Data:
         raise Refused(
             HTTPStatus.GATEWAY_TIMEOUT,
             f"planning timed out after {PLAN_SECONDS:.0f} s",
-            f"trivet status {order.place.id}",
+            f"trivet status {action.place.id}",
         ) from error
     output: Data = json.loads(result.stdout.splitlines()[-1]) if result.stdout else {}
     if "steps" not in output:
-        raise Refused(HTTPStatus.CONFLICT, *complaint(result.stderr.splitlines(), result.returncode))
+        raise Refused(HTTPStatus.CONFLICT, *parse_error(result.stderr.splitlines(), result.returncode))
     return output

@@ -20,15 +20,15 @@ from contextlib import suppress
 from dataclasses import asdict
 from pathlib import Path
 
-from trivet.model.roles import PERSON_VARIABLE, to_variable
-from trivet.push.activity import DONE, FAILED, KEPT_VARIABLE, Record, save
-from trivet.text import lines_of
+from trivet.model.roles import USER_VARIABLE, encode_user
+from trivet.push.activity import ACTIVITY_VARIABLE, DONE, FAILED, Record, save
+from trivet.text import read_lines
 
-LONGEST_VERDICT = 500
+MAX_ERROR_LENGTH = 500
 
 
 def start(
-    directory: Path, record: Record, words: Sequence[str], piped: str, *, scoped: bool, ended: Callable[[], None]
+    directory: Path, record: Record, command: Sequence[str], piped: str, *, scoped: bool, on_exit: Callable[[], None]
 ) -> None:
     """Start a command as an activity, and return once it no longer depends on this process.
 
@@ -39,12 +39,12 @@ def start(
     """
     scope = ["systemd-run", "--scope", "--quiet", "--collect", f"--unit=trivet-activity-{record.id}"] if scoped else []
     variables = {
-        PERSON_VARIABLE: to_variable(record.by),
-        KEPT_VARIABLE: record.id,
+        USER_VARIABLE: encode_user(record.by),
+        ACTIVITY_VARIABLE: record.id,
         "NO_COLOR": "1",
         "PYTHONUNBUFFERED": "1",
     }
-    job = {"directory": str(directory), "record": asdict(record), "words": list(words), "piped": piped}
+    job = {"directory": str(directory), "record": asdict(record), "words": list(command), "piped": piped}
     directory.mkdir(parents=True, exist_ok=True, mode=0o700)
     with (directory / f"{record.id}.log").open("ab") as log:
         fcntl.flock(log, fcntl.LOCK_EX)
@@ -66,18 +66,18 @@ def start(
 
     def reap() -> None:
         process.wait()
-        ended()
+        on_exit()
 
     threading.Thread(target=reap, daemon=True).start()
 
 
-def complaint(lines: Sequence[str], code: int) -> tuple[str, str | None]:
+def parse_error(lines: Sequence[str], code: int) -> tuple[str, str | None]:
     """Extract the error message and the next command from the output of a failed ``trivet``."""
 
     def last(mark: str) -> str | None:
         return next((line.removeprefix(mark) for line in reversed(lines) if line.startswith(mark)), None)
 
-    return (last("error: ") or f"the command exited with code {code}")[:LONGEST_VERDICT], last("  next: ")
+    return (last("error: ") or f"the command exited with code {code}")[:MAX_ERROR_LENGTH], last("  next: ")
 
 
 def main() -> None:
@@ -98,12 +98,12 @@ def main() -> None:
     with suppress(OSError):
         os.write(sys.stdout.fileno(), b"\n")
     assert command.stdout is not None
-    for line in lines_of(command.stdout):
+    for line in read_lines(command.stdout):
         last.append(line)
         with suppress(OSError):
             os.write(sys.stderr.fileno(), f"{line}\n".encode())
     code = command.wait()
-    record.state, record.verdict = (FAILED, complaint(last, code)[0]) if code else (DONE, "")
+    record.state, record.verdict = (FAILED, parse_error(last, code)[0]) if code else (DONE, "")
     record.ended = time.time()
     save(directory, record)
 

@@ -17,25 +17,25 @@ from trivet.console_backend import cluster_reader
 from trivet.console_backend.config import Site
 from trivet.console_backend.handlers import ConsoleBackend, checked_call
 from trivet.console_backend.watch import Watches
-from trivet.console_backend.wire import LARGEST_QUESTION_BYTES, Data, Refused
+from trivet.console_backend.wire import MAX_REQUEST_BYTES, Data, Refused
 from trivet.errors import InputError, TrivetError
 
 
 @contextmanager
 def serving(
-    site: Site, socket: Path, group: str = "", opened: cluster_reader.Open = cluster_reader.opened
+    site: Site, socket: Path, group: str = "", opened: cluster_reader.ReaderFactory = cluster_reader.open_cluster
 ) -> Iterator[None]:
     """Serve requests until the context exits. Only this user and ``group`` may connect."""
     watches = Watches(opened)
     socket.unlink(missing_ok=True)
-    with _Server(str(socket), _Question) as server:
+    with _Server(str(socket), _RequestHandler) as server:
         server.backend = ConsoleBackend(site, watches)
         if group:
             shutil.chown(socket, group=group)
         socket.chmod(0o660 if group else 0o600)
         for project in site.settings().projects.values():
             for label in project.branches.values():
-                watches.of(site.inventory or label)
+                watches.get(site.inventory or label)
         threading.Thread(target=server.serve_forever, args=(0.1,), daemon=True).start()
         try:
             yield
@@ -50,17 +50,17 @@ class _Server(socketserver.ThreadingUnixStreamServer):
     backend: ConsoleBackend
 
 
-class _Question(socketserver.StreamRequestHandler):
+class _RequestHandler(socketserver.StreamRequestHandler):
     server: _Server
     timeout = 30.0
 
     def handle(self) -> None:
         with suppress(OSError):
-            self.wfile.write(json.dumps(self._answer(self.rfile.readline(LARGEST_QUESTION_BYTES))).encode() + b"\n")
+            self.wfile.write(json.dumps(self._respond(self.rfile.readline(MAX_REQUEST_BYTES))).encode() + b"\n")
 
-    def _answer(self, line: bytes) -> Data:
+    def _respond(self, line: bytes) -> Data:
         try:
-            return {"answer": checked_call(self.server.backend.answer, _parsed(line))}
+            return {"answer": checked_call(self.server.backend.handle, _parse_request(line))}
         except Refused as error:
             refused = error
         except TrivetError as error:
@@ -75,7 +75,7 @@ class _Question(socketserver.StreamRequestHandler):
         return {"refused": {"status": refused.status, **refused.to_dict()}}
 
 
-def _parsed(line: bytes) -> Data:
+def _parse_request(line: bytes) -> Data:
     try:
         return dict(json.loads(line))
     except (ValueError, TypeError, RecursionError) as error:

@@ -12,11 +12,11 @@ from functools import partial
 from http import HTTPStatus
 from typing import Any
 
-from trivet.console_backend.cluster_reader import ClusterReader, Open
+from trivet.console_backend.cluster_reader import ClusterReader, ReaderFactory
 from trivet.console_backend.wire import Data, Refused
 from trivet.errors import TrivetError
 
-PAUSES_SECONDS: Mapping[str, tuple[float, float]] = {
+POLL_INTERVALS: Mapping[str, tuple[float, float]] = {
     "runs": (5, 60),
     "status": (5, 60),
     "releases": (120, 900),
@@ -24,7 +24,7 @@ PAUSES_SECONDS: Mapping[str, tuple[float, float]] = {
     "metrics": (30, 3600),
 }
 """Poll intervals by topic: while a page is open, and otherwise."""
-SLOW = ("releases", "backups", "metrics")
+SLOW_TOPICS = ("releases", "backups", "metrics")
 """Topics that are read in their own threads, because a backup repository may not respond for minutes."""
 WATCHED_SECONDS = 30.0
 JOURNAL_SECONDS = 3.0
@@ -32,9 +32,9 @@ REOPEN_SECONDS = 900.0
 """Reload the inventory at least this often, because it may be dynamic."""
 RETRY_SECONDS = 15.0
 TICK_SECONDS = 0.5
-MEASURED_SECONDS = 10.0
+METRICS_CACHE_SECONDS = 10.0
 """How long the result of a metrics query is cached."""
-TURN_SECONDS = 60.0
+METRICS_LOCK_SECONDS = 60.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,25 +53,25 @@ class Watch:
         looks: Number of queries sent to the nodes.
     """
 
-    def __init__(self, inventory: str, opened: Open) -> None:
+    def __init__(self, inventory: str, opened: ReaderFactory) -> None:
         self.looks = 0
         self._open = partial(opened, inventory)
         self._readings: dict[str, Reading] = {}
         self._journals: dict[str, Reading] = {}
-        self._wanted: set[str] = set()
+        self._requested_journals: set[str] = set()
         self._outdated: set[str] = set()
         self._slow: dict[str, threading.Thread] = {}
-        self._asked = 0.0
-        self._sight: ClusterReader | None = None
-        self._measuring = threading.Lock()
-        self._measured: dict[tuple[str | int, ...], Reading] = {}
+        self._last_viewed = 0.0
+        self._reader: ClusterReader | None = None
+        self._metrics_lock = threading.Lock()
+        self._metrics_cache: dict[tuple[str | int, ...], Reading] = {}
         self._closed = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
         self._thread.start()
 
     def last(self, topic: str) -> Reading:
         """Return the latest reading of a topic, without blocking."""
-        self._asked = time.time()
+        self._last_viewed = time.time()
         return self._readings.get(topic, Reading())
 
     def journal(self, run: Data) -> Data | None:
@@ -79,27 +79,29 @@ class Watch:
         cached = self._journals.get(run["id"], Reading())
         settled = cached.value and all(cached.value[key] == run[key] for key in ("state", "seconds"))
         if not settled and time.time() - cached.at > JOURNAL_SECONDS:
-            self._wanted.add(run["id"])
+            self._requested_journals.add(run["id"])
         return dict(cached.value) if cached.value else None
 
-    def measured(self, *question: str | int) -> Data:
+    def query_metrics(self, *question: str | int) -> Data:
         """Run a metrics query. Only one query at a time reaches the nodes, and results are cached briefly."""
-        if (reader := self._sight) is None or not self._measuring.acquire(timeout=TURN_SECONDS):
+        if (reader := self._reader) is None or not self._metrics_lock.acquire(timeout=METRICS_LOCK_SECONDS):
             raise Refused(HTTPStatus.SERVICE_UNAVAILABLE, "the nodes cannot be queried right now", "reload the page")
         try:
-            self._measured = {
-                key: old for key, old in self._measured.items() if time.time() - old.at < MEASURED_SECONDS
+            self._metrics_cache = {
+                key: old for key, old in self._metrics_cache.items() if time.time() - old.at < METRICS_CACHE_SECONDS
             }
-            if question not in self._measured:
+            if question not in self._metrics_cache:
                 self.looks += 1
-                self._measured[question] = Reading(reader.measured(str(question[0]), *question[1:]), at=time.time())
-            return dict(self._measured[question].value)
+                self._metrics_cache[question] = Reading(
+                    reader.measured(str(question[0]), *question[1:]), at=time.time()
+                )
+            return dict(self._metrics_cache[question].value)
         finally:
-            self._measuring.release()
+            self._metrics_lock.release()
 
     def refresh(self) -> None:
         """Schedule the slow topics to be read again, after a change."""
-        self._outdated.update(SLOW)
+        self._outdated.update(SLOW_TOPICS)
 
     def close(self) -> None:
         """Stop polling, and wait briefly for the connections to close."""
@@ -109,7 +111,7 @@ class Watch:
     def _run(self) -> None:
         while not self._closed.is_set():
             failed = _reading(self._watch)
-            self._sight = None
+            self._reader = None
             if failed.error:
                 self._readings["status"] = failed
                 self._outdated.add("status")
@@ -118,34 +120,34 @@ class Watch:
     def _watch(self) -> None:
         with self._open() as reader:
             self._readings["about"] = Reading(reader.read("about"), at=time.time())
-            self._sight = reader
+            self._reader = reader
             ends = time.monotonic() + REOPEN_SECONDS
             while time.monotonic() < ends and not reader.outdated():
-                self._round(reader)
+                self._poll_due(reader)
                 if self._closed.wait(TICK_SECONDS):
                     return
 
-    def _round(self, sight: ClusterReader) -> None:
-        for topic, (watched, idle) in PAUSES_SECONDS.items():
+    def _poll_due(self, reader: ClusterReader) -> None:
+        for topic, (watched, idle) in POLL_INTERVALS.items():
             last = self._readings.get(topic, Reading())
-            interval = watched if time.time() - self._asked < WATCHED_SECONDS else idle
+            interval = watched if time.time() - self._last_viewed < WATCHED_SECONDS else idle
             if abs(time.time() - last.at) < interval and topic not in self._outdated:
                 continue
-            if topic not in SLOW:
-                self._look(sight, topic)
+            if topic not in SLOW_TOPICS:
+                self._poll(reader, topic)
             elif topic not in self._slow or not self._slow[topic].is_alive():
-                self._slow[topic] = threading.Thread(target=self._look, args=(sight, topic), daemon=True)
+                self._slow[topic] = threading.Thread(target=self._poll, args=(reader, topic), daemon=True)
                 self._slow[topic].start()
-        for run in list(self._wanted)[:1]:
+        for run in list(self._requested_journals)[:1]:
             self.looks += 1
-            self._journals[run] = _reading(partial(sight.journal, run))
-            self._wanted.discard(run)
+            self._journals[run] = _reading(partial(reader.journal, run))
+            self._requested_journals.discard(run)
 
-    def _look(self, sight: ClusterReader, topic: str) -> None:
+    def _poll(self, reader: ClusterReader, topic: str) -> None:
         self.looks += 1
         self._outdated.discard(topic)
         before = self._readings.get(topic)
-        now = self._readings[topic] = _reading(partial(sight.read, topic))
+        now = self._readings[topic] = _reading(partial(reader.read, topic))
         if topic == "runs" and before and (states := _states(now)) != _states(before):
             self._journals = {run: item for run, item in self._journals.items() if run in states}
             self.refresh()
@@ -154,12 +156,12 @@ class Watch:
 class Watches:
     """The watchers of all clusters, by inventory."""
 
-    def __init__(self, opened: Open) -> None:
+    def __init__(self, opened: ReaderFactory) -> None:
         self._opened = opened
         self._lock = threading.Lock()
         self._all: dict[str, Watch] = {}
 
-    def of(self, inventory: str) -> Watch:
+    def get(self, inventory: str) -> Watch:
         """Return a cluster's watcher, starting it on first use."""
         with self._lock:
             if inventory not in self._all:

@@ -14,9 +14,9 @@ from typing import Any
 from trivet.errors import TrivetError
 
 Data = dict[str, Any]
-LARGEST_QUESTION_BYTES = 2**20
-LARGEST_ANSWER_BYTES = 2**25
-ANSWER_SECONDS = 500.0
+MAX_REQUEST_BYTES = 2**20
+MAX_RESPONSE_BYTES = 2**25
+TIMEOUT_SECONDS = 500.0
 OPENID_PATH = "/sign-in/openid"
 """The OpenID Connect redirect path."""
 PERIODS = {"15m": 900, "1h": 3600, "6h": 6 * 3600, "1d": 86400, "7d": 7 * 86400, "30d": 30 * 86400, "400d": 400 * 86400}
@@ -48,7 +48,7 @@ def origin(address: str) -> str:
     return address.lower().removesuffix(f":{HTTPS_PORT}")
 
 
-async def ask(socket: Path, question: str, secret: str, values: Mapping[str, Any]) -> Data:
+async def call(socket: Path, question: str, secret: str, values: Mapping[str, Any]) -> Data:
     """Send a request to the backend, and return its response.
 
     Args:
@@ -58,8 +58,8 @@ async def ask(socket: Path, question: str, secret: str, values: Mapping[str, Any
         Refused: The backend rejected the request, or is not responding.
     """
     try:
-        async with asyncio.timeout(ANSWER_SECONDS):
-            reader, writer = await asyncio.open_unix_connection(socket, limit=LARGEST_ANSWER_BYTES)
+        async with asyncio.timeout(TIMEOUT_SECONDS):
+            reader, writer = await asyncio.open_unix_connection(socket, limit=MAX_RESPONSE_BYTES)
             try:
                 writer.write(json.dumps({"question": question, "secret": secret, "values": values}).encode() + b"\n")
                 response = json.loads(await reader.readline())

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from trivet.containers import forwarding
-from trivet.containers.shell import attempt, run
+from trivet.containers.shell import run, run_unchecked
 from trivet.containers.state import SUBNET_PREFIX
 
 BRIDGE = "trivet-build"
@@ -16,7 +16,7 @@ CLOUD_METADATA = "169.254.0.0/16"
 """The cloud metadata range. It serves machine credentials, so project code must not reach it."""
 
 
-def names_only(bridges: str) -> str:
+def dns_only_chain(bridges: str) -> str:
     """Return an nftables input chain that allows only DNS queries to the host from these bridges."""
     return f"""\
   chain input {{
@@ -32,7 +32,7 @@ RULES = f"""\
 table inet {TABLE}
 delete table inet {TABLE}
 table inet {TABLE} {{
-{names_only(BRIDGE)}  chain forward {{
+{dns_only_chain(BRIDGE)}  chain forward {{
     type filter hook forward priority -10;
     iifname "{BRIDGE}" ip daddr {{ {SUBNET_PREFIX}.0.0/16, {CLOUD_METADATA} }} reject
   }}
@@ -43,11 +43,11 @@ table inet {TABLE} {{
 
 def ensure_network() -> None:
     """Create the bridge if it is missing, and load its firewall rules."""
-    if attempt(["incus", "network", "show", BRIDGE]).returncode != 0:
+    if run_unchecked(["incus", "network", "show", BRIDGE]).returncode != 0:
         # The bridge's dnsmasq provides DNS; addresses are static.
         run(["incus", "network", "create", BRIDGE, f"ipv4.address={SUBNET}.1/24", "ipv4.nat=true", "ipv6.address=none"])
     run(["nft", "-f", "-"], stdin=RULES)
-    forwarding.let_pass(BRIDGE)
+    forwarding.allow_bridge(BRIDGE)
 
 
 def connect(name: str, address: str) -> None:
@@ -59,7 +59,7 @@ def connect(name: str, address: str) -> None:
     run(["incus", "config", "device", "add", name, "eth0", *device], own_session=True)
 
 
-def bring_up(name: str, address: str) -> None:
+def configure_interface(name: str, address: str) -> None:
     """Configure the address, route and resolver of a running container, which has no network manager."""
     script = (
         f"ip link set eth0 up && ip addr add {address}/24 dev eth0 && ip route add default via {SUBNET}.1"

@@ -17,10 +17,10 @@ from pathlib import Path
 
 from trivet.containers import egress, id_maps, machine
 from trivet.containers.image import Recipe, ensure_image
-from trivet.containers.locks import locked, taken
+from trivet.containers.locks import locked, try_lock
 from trivet.containers.machine import CACHE_DIRECTORY, POOL
-from trivet.containers.shell import attempt, run
-from trivet.signals import ended_by_signals
+from trivet.containers.shell import run, run_unchecked
+from trivet.signals import interrupt_on_termination
 
 Progress = Callable[[str], None]
 
@@ -28,9 +28,9 @@ MACHINE_LOCK = Path("/run/trivet-build/machine.lock")
 """Held while this machine is being prepared."""
 PACKAGES = egress.PACKAGES
 """Debian packages that ephemeral containers need on the host, in addition to those of a grid."""
-PLACES = 8
+MAX_SLOTS = 8
 """Maximum number of concurrent containers per kind; further requests wait."""
-PROCESSES = 4096
+MAX_PROCESSES = 4096
 TOOLS = ("iproute2", "tini")
 """Debian packages that every image for an ephemeral container needs."""
 WAIT_SECONDS = 1.0
@@ -52,13 +52,13 @@ class Kind:
     first_host: int
     plural: str
 
-    def instance(self, place: int) -> str:
+    def instance(self, slot: int) -> str:
         """Return the instance name for a slot."""
-        return f"{self.name}-{place}"
+        return f"{self.name}-{slot}"
 
-    def lock(self, place: int) -> Path:
+    def lock(self, slot: int) -> Path:
         """Return the lock file for a slot."""
-        return Path("/run") / self.name / f"{place}.lock"
+        return Path("/run") / self.name / f"{slot}.lock"
 
 
 @contextmanager
@@ -87,37 +87,37 @@ def container(
     """
     with locked(MACHINE_LOCK, lambda: progress("waiting for another process to prepare this machine")):
         machine.prepare(progress, packages)
-        _remove_left_over(kind)
+        _remove_abandoned(kind)
         if with_network:
             egress.ensure_network()
     # Building an image takes a minute, so each image has its own lock.
     image_lock = MACHINE_LOCK.with_name(f"{recipe.alias}.lock")
     with locked(image_lock, lambda: progress(f"waiting for another process to build the image {recipe.name}")):
         alias = ensure_image(progress, recipe)
-    with ended_by_signals(), _place(kind, progress) as slot:
+    with interrupt_on_termination(), _acquire_slot(kind, progress) as slot:
         name = kind.instance(slot)
         try:
-            _make(name, f"{kind.label}={label}", alias, folders, memory_mib)
+            _create(name, f"{kind.label}={label}", alias, folders, memory_mib)
             address = egress.address(kind.first_host + slot)
             if with_network:
                 egress.connect(name, address)
             run(["incus", "start", name], own_session=True)
             run(["incus", "exec", name, "--", "ip", "link", "set", "lo", "up"], own_session=True)
             if with_network:
-                egress.bring_up(name, address)
+                egress.configure_interface(name, address)
             yield name
         finally:
             _remove(name)
 
 
-def _make(name: str, label: str, image: str, folders: Mapping[str, Path], memory_mib: int) -> None:
-    id_maps.make(
+def _create(name: str, label: str, image: str, folders: Mapping[str, Path], memory_mib: int) -> None:
+    id_maps.create_isolated(
         [
             *("incus", "init", image, name, "--storage", POOL, "--no-profiles"),
-            *(word for item in id_maps.OWN_ID_MAP.items() for word in ("--config", "=".join(item))),
+            *(word for item in id_maps.ISOLATED_CONFIG.items() for word in ("--config", "=".join(item))),
             *("--config", "boot.autostart=false"),
             *("--config", f"limits.memory={memory_mib}MiB"),
-            *("--config", f"limits.processes={PROCESSES}"),
+            *("--config", f"limits.processes={MAX_PROCESSES}"),
             *("--config", label),
             # No init system or services: only explicitly started commands run.
             *("--config", "raw.lxc=lxc.init.cmd = /usr/bin/tini -- /usr/bin/sleep infinity"),
@@ -125,10 +125,10 @@ def _make(name: str, label: str, image: str, folders: Mapping[str, Path], memory
         own_session=True,
     )
     for number, (path, folder) in enumerate(folders.items()):
-        _show(name, f"folder{number}", folder, path)
+        _mount(name, f"folder{number}", folder, path)
 
 
-def _show(name: str, device: str, folder: Path, path: str) -> None:
+def _mount(name: str, device: str, folder: Path, path: str) -> None:
     options = [f"source={folder}", f"path={path}", "shift=true"]
     run(["incus", "config", "device", "add", name, device, "disk", *options], own_session=True)
 
@@ -138,19 +138,19 @@ def share_folder(name: str, path: str) -> Path:
 
     The directory is removed with the container.
     """
-    folder = _own_folder(name)
+    folder = _shared_directory(name)
     folder.mkdir(parents=True, mode=0o700)
-    _show(name, "own", folder, path)
+    _mount(name, "own", folder, path)
     return folder
 
 
 @contextmanager
-def _place(kind: Kind, progress: Progress) -> Iterator[int]:
+def _acquire_slot(kind: Kind, progress: Progress) -> Iterator[int]:
     """Lock and yield a free slot number, waiting if all slots are in use."""
     reported = False
     while True:
-        for slot in range(PLACES):
-            descriptor = taken(kind.lock(slot))
+        for slot in range(MAX_SLOTS):
+            descriptor = try_lock(kind.lock(slot))
             if descriptor is None:
                 continue
             try:
@@ -160,18 +160,18 @@ def _place(kind: Kind, progress: Progress) -> Iterator[int]:
                 os.close(descriptor)
             return
         if not reported:
-            progress(f"waiting: {PLACES} {kind.plural} are running")
+            progress(f"waiting: {MAX_SLOTS} {kind.plural} are running")
             reported = True
         time.sleep(WAIT_SECONDS)
 
 
-def _remove_left_over(kind: Kind) -> None:
+def _remove_abandoned(kind: Kind) -> None:
     existing = run(["incus", "list", f"^{kind.name}-", "--format", "csv", "--columns", "n"]).split()
-    for slot in range(PLACES):
+    for slot in range(MAX_SLOTS):
         name = kind.instance(slot)
-        if name not in existing and not _own_folder(name).exists():
+        if name not in existing and not _shared_directory(name).exists():
             continue
-        descriptor = taken(kind.lock(slot))
+        descriptor = try_lock(kind.lock(slot))
         if descriptor is not None:
             try:
                 _remove(name)
@@ -180,11 +180,11 @@ def _remove_left_over(kind: Kind) -> None:
 
 
 def _remove(name: str) -> None:
-    if attempt(["incus", "info", name], own_session=True).returncode == 0:
+    if run_unchecked(["incus", "info", name], own_session=True).returncode == 0:
         run(["incus", "delete", "--force", name], own_session=True)
-    if _own_folder(name).exists():
-        shutil.rmtree(_own_folder(name))
+    if _shared_directory(name).exists():
+        shutil.rmtree(_shared_directory(name))
 
 
-def _own_folder(name: str) -> Path:
+def _shared_directory(name: str) -> Path:
     return CACHE_DIRECTORY / "throwaway" / name

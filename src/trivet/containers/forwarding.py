@@ -9,37 +9,39 @@ from __future__ import annotations
 
 import shutil
 
-from trivet.containers.shell import attempt, run
+from trivet.containers.shell import run, run_unchecked
 
-CLOSED = "-P FORWARD DROP"
+DROP_POLICY = "-P FORWARD DROP"
 
 
-def let_pass(bridge: str, asking: str = "") -> None:
+def allow_bridge(bridge: str, source_address: str = "") -> None:
     """Accept forwarded traffic from a bridge and its replies, if the default policy drops it.
 
     Args:
         source_address: Another machine that may also open connections to the bridge; empty for none.
     """
     # A firewall that sets this policy also installs iptables.
-    if shutil.which("iptables") is None or CLOSED not in _tables("--list-rules", "FORWARD").splitlines():
+    if shutil.which("iptables") is None or DROP_POLICY not in _iptables("--list-rules", "FORWARD").splitlines():
         return
-    for rule in _rules(bridge, asking):
-        if not _is_there(rule):
-            _tables("--insert", "FORWARD", *rule)
+    for rule in _rules(bridge, source_address):
+        if not _rule_exists(rule):
+            _iptables("--insert", "FORWARD", *rule)
 
 
-def forget(bridge: str, asking: str = "") -> None:
+def remove_rules(bridge: str, source_address: str = "") -> None:
     """Remove the rules added by :func:`allow_bridge`."""
     if shutil.which("iptables") is None:
         return
-    for rule in _rules(bridge, asking):
-        if _is_there(rule):
-            _tables("--delete", "FORWARD", *rule)
+    for rule in _rules(bridge, source_address):
+        if _rule_exists(rule):
+            _iptables("--delete", "FORWARD", *rule)
 
 
-def _rules(bridge: str, asking: str) -> tuple[tuple[str, ...], ...]:
+def _rules(bridge: str, source_address: str) -> tuple[tuple[str, ...], ...]:
     replies = ("--match", "conntrack", "--ctstate", "RELATED,ESTABLISHED")
-    inbound = [("--source", f"{asking}/32", "--out-interface", bridge, "--jump", "ACCEPT")] if asking else []
+    inbound = (
+        [("--source", f"{source_address}/32", "--out-interface", bridge, "--jump", "ACCEPT")] if source_address else []
+    )
     return (
         ("--in-interface", bridge, "--jump", "ACCEPT"),
         ("--out-interface", bridge, *replies, "--jump", "ACCEPT"),
@@ -47,9 +49,9 @@ def _rules(bridge: str, asking: str) -> tuple[tuple[str, ...], ...]:
     )
 
 
-def _is_there(rule: tuple[str, ...]) -> bool:
-    return attempt(["iptables", "--wait", "--check", "FORWARD", *rule]).returncode == 0
+def _rule_exists(rule: tuple[str, ...]) -> bool:
+    return run_unchecked(["iptables", "--wait", "--check", "FORWARD", *rule]).returncode == 0
 
 
-def _tables(*words: str) -> str:
+def _iptables(*words: str) -> str:
     return run(["iptables", "--wait", *words])

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from trivet.containers import image, instances, network
 from trivet.containers.shell import run
-from trivet.containers.state import LONGEST_HOST_NAME, GridNode, GridState, check_name
+from trivet.containers.state import MAX_HOST_NAME_LENGTH, GridNode, GridState, check_name
 from trivet.errors import GridError
 from trivet.model.size import Size
 from trivet.node.specs import debian
@@ -40,11 +40,11 @@ class Grid:
         """
         self._ensure_key()
         alias = image.ensure_image(progress, image.node_image(self._state.release))
-        known = instances.listed()
+        known = instances.list_instances()
 
         def ensure(node: GridNode) -> None:
             existing = known.get(node.name)
-            self._refuse_stranger(node.name, existing)
+            self._check_owner(node.name, existing)
             if existing is None or not existing.made:
                 if existing is not None:
                     # Left incomplete by a killed run.
@@ -63,16 +63,16 @@ class Grid:
     def ensure_grid_machines(self, size: Size, progress: Progress) -> None:
         """Create and start the grid machines, if any, which host Git, builds and branch environments."""
         for machine in self._state.grid_machines:
-            existing = instances.listed().get(machine.name)
-            self._refuse_stranger(machine.name, existing)
+            existing = instances.list_instances().get(machine.name)
+            self._check_owner(machine.name, existing)
             if existing is None or not existing.made:
                 instances.delete(machine.name)
                 progress(f"creating {machine.name} ({size.cpus} CPU, {size.memory_mib} MiB) at {machine.address}")
                 alias = image.ensure_image(progress, image.node_image(debian.DEFAULT.name))
                 instances.create(self._state, machine, alias, size, self._files)
-                instances.make_room_for_containers(machine.name)
+                instances.enable_nested_lxcfs(machine.name)
                 if machine != self._state.builder:
-                    instances.give_file_system(machine.name)
+                    instances.attach_file_system(machine.name)
             instances.start(machine.name)
         self._write_known_hosts()
 
@@ -82,11 +82,11 @@ class Grid:
         Raises:
             GridError: An instance with this name belongs to another grid.
         """
-        check_name(name, "a machine", LONGEST_HOST_NAME)
+        check_name(name, "a machine", MAX_HOST_NAME_LENGTH)
         known = self._state.nodes + self._state.edges
         node = next((node for node in known if node.name == name), None) or self._state.web_node(name)
-        existing = instances.listed().get(name)
-        self._refuse_stranger(name, existing)
+        existing = instances.list_instances().get(name)
+        self._check_owner(name, existing)
         self._state.save()
         if existing is None or not existing.made:
             instances.delete(name)
@@ -101,7 +101,7 @@ class Grid:
 
         An instance that belongs to another grid is left alone.
         """
-        existing = instances.listed().get(name)
+        existing = instances.list_instances().get(name)
         if existing is not None and existing.grid == self._state.name:
             instances.delete(name)
         self._state.web = [node for node in self._state.web if node.name != name]
@@ -110,17 +110,19 @@ class Grid:
 
     def remove(self, progress: Progress) -> None:
         """Remove every container of the grid, and its network."""
-        for name in [name for name, instance in instances.listed().items() if instance.grid == self._state.name]:
+        for name in [
+            name for name, instance in instances.list_instances().items() if instance.grid == self._state.name
+        ]:
             progress(f"removing {name}")
             instances.delete(name)
         for machine in self._state.members:
-            instances.take_file_system(machine.name)
+            instances.remove_file_system(machine.name)
         network.remove_network(self._state.bridge, self._state.subnet)
 
-    def _refuse_stranger(self, name: str, present: instances.Instance | None) -> None:
+    def _check_owner(self, name: str, existing: instances.Instance | None) -> None:
         """Raise GridError if the instance belongs to another grid."""
-        if present is not None and present.grid != self._state.name:
-            raise GridError(f"instance {name} already exists and belongs to lab {present.grid}")
+        if existing is not None and existing.grid != self._state.name:
+            raise GridError(f"instance {name} already exists and belongs to lab {existing.grid}")
 
     def _ensure_key(self) -> None:
         key = self._state.ssh_key
@@ -134,7 +136,7 @@ class Grid:
         file = self._state.known_hosts
         known = file.read_text(encoding="utf-8").splitlines() if file.exists() else []
         keys = dict(line.split(" ", 1) for line in known)
-        running = {name for name, instance in instances.listed().items() if instance.state == "Running"}
+        running = {name for name, instance in instances.list_instances().items() if instance.state == "Running"}
         machines = self._state.machines
         keys |= {node.address: instances.host_key(node.name) for node in machines if node.name in running}
         lines = [f"{node.address} {keys[node.address]}\n" for node in machines if node.address in keys]

@@ -9,13 +9,13 @@ from trivet.containers.locks import locked
 from trivet.containers.machine import RUN_DIRECTORY
 from trivet.containers.shell import run
 
-OWN_ID_MAP = {"security.privileged": "false", "security.idmap.isolated": "true"}
+ISOLATED_CONFIG = {"security.privileged": "false", "security.idmap.isolated": "true"}
 LOCK = RUN_DIRECTORY / "id-maps.lock"
-SECONDS = 3600.0
+REMOTE_TIMEOUT_SECONDS = 3600.0
 """Timeout for creating a container on another machine, which may copy all of its data."""
 
 
-def make(command: Sequence[str], machine: str = "", *, own_session: bool = False) -> None:
+def create_isolated(command: Sequence[str], machine: str = "", *, own_session: bool = False) -> None:
     """Run an Incus command that creates such a container, one at a time per machine.
 
     Incus records an id map some time after choosing it, so concurrently created containers can get the same map
@@ -25,4 +25,4 @@ def make(command: Sequence[str], machine: str = "", *, own_session: bool = False
         machine: Name of the target machine; empty for this one.
     """
     with locked(LOCK.with_name(f"{machine}{LOCK.name}")):
-        run(command, timeout=SECONDS if machine else 300, own_session=own_session)
+        run(command, timeout=REMOTE_TIMEOUT_SECONDS if machine else 300, own_session=own_session)

@@ -17,8 +17,8 @@ from io import BytesIO
 from pathlib import Path
 from typing import Any
 
-from trivet.containers.machine import CACHE_DIRECTORY, debian_mirror, proxy_of_packages
-from trivet.containers.shell import attempt, run
+from trivet.containers.machine import CACHE_DIRECTORY, apt_proxy_environment, debian_mirror
+from trivet.containers.shell import run, run_unchecked
 from trivet.errors import GridError
 from trivet.model.package_sources import PackageSource
 from trivet.node.specs import debian
@@ -45,7 +45,7 @@ PACKAGES = (
 
 PREFIX = "trivet-"
 """Prefix of image aliases."""
-KEPT = timedelta(days=31)
+MAX_AGE = timedelta(days=31)
 """An older image is rebuilt on its next use, to pick up Debian's updates."""
 
 # Grid nodes are recreated rather than repaired, so package installations need not survive a power failure.
@@ -132,9 +132,9 @@ def ensure_image(progress: Callable[[str], None], recipe: Recipe) -> str:
     return alias
 
 
-def is_old(made: str) -> bool:
+def is_old(created_at: str) -> bool:
     """Return whether an ISO timestamp from Incus is older than :data:`MAX_AGE`."""
-    return datetime.now(UTC) - datetime.fromisoformat(made) > KEPT
+    return datetime.now(UTC) - datetime.fromisoformat(created_at) > MAX_AGE
 
 
 def _images() -> list[dict[str, Any]]:
@@ -150,7 +150,7 @@ def _remove_old(known: Mapping[str, dict[str, Any]]) -> None:
     """Delete outdated images and their tar files. Existing containers do not depend on them."""
     for alias, image in known.items():
         if is_old(image["uploaded_at"]):
-            attempt(["incus", "image", "delete", alias])
+            run_unchecked(["incus", "image", "delete", alias])
     for file in (CACHE_DIRECTORY / "images").glob(f"{PREFIX}*.tar"):
         # A concurrent build of another image also renames and removes files here.
         with suppress(FileNotFoundError):
@@ -159,7 +159,7 @@ def _remove_old(known: Mapping[str, dict[str, Any]]) -> None:
 
 
 def _is_old_file(file: Path) -> bool:
-    return datetime.now(UTC) - datetime.fromtimestamp(file.stat().st_mtime, UTC) > KEPT
+    return datetime.now(UTC) - datetime.fromtimestamp(file.stat().st_mtime, UTC) > MAX_AGE
 
 
 def _build(root: Path, recipe: Recipe) -> None:
@@ -206,7 +206,7 @@ def _bootstrap(root: Path, recipe: Recipe, options: list[str]) -> None:
             *recipe.sources,
         ],
         timeout=900,
-        environment={**os.environ, **proxy_of_packages()},
+        environment={**os.environ, **apt_proxy_environment()},
     )
     staged.replace(root)
 

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from trivet.containers.machine import POOL, POOL_FOLDER
-from trivet.containers.shell import attempt, run
+from trivet.containers.shell import run, run_unchecked
 from trivet.containers.state import GridNode, GridState
 from trivet.errors import GridError
 from trivet.model.size import Size
@@ -44,7 +44,7 @@ class Instance:
     cpu_allowance: str = "100%"
 
 
-def listed() -> dict[str, Instance]:
+def list_instances() -> dict[str, Instance]:
     """Return the instances of all grids on this machine, by name."""
     rows: list[dict[str, Any]] = json.loads(run(["incus", "list", "--format", "json"]))
     instances = {}
@@ -56,8 +56,8 @@ def listed() -> dict[str, Instance]:
         instances[row["name"]] = Instance(
             row["name"],
             row["status"],
-            _processors(config.get("limits.cpu", "")),
-            _mebibytes(config.get("limits.memory", "")),
+            _parse_cpus(config.get("limits.cpu", "")),
+            _parse_mib(config.get("limits.memory", "")),
             config[GRID_KEY],
             config.get("user.trivet.made") == "true",
             config.get("limits.cpu.allowance", "100%"),
@@ -65,14 +65,14 @@ def listed() -> dict[str, Instance]:
     return instances
 
 
-def _processors(limit: str) -> int:
+def _parse_cpus(limit: str) -> int:
     """Return the number of CPUs in an Incus limit, which a user may have set to ``2`` or ``0-1,3``."""
     if limit.isdecimal():
         return int(limit)
     return sum(int(last or first) - int(first) + 1 for first, last in re.findall(r"(\d+)(?:-(\d+))?", limit))
 
 
-def _mebibytes(limit: str) -> int:
+def _parse_mib(limit: str) -> int:
     """Convert an Incus memory limit in any unit to MiB; 0 for a percentage."""
     match = re.fullmatch(r"(\d+)(?:([kKMGT])(i?))?B?", limit)
     if match is None:
@@ -116,8 +116,8 @@ def _interfaces(state: GridState, node: GridNode) -> str:
     )
 
 
-def _hosts(state: GridState, itself: GridNode) -> str:
-    listed_nodes = dict.fromkeys([*state.nodes, itself])
+def _hosts(state: GridState, this_node: GridNode) -> str:
+    listed_nodes = dict.fromkeys([*state.nodes, this_node])
     lines = ["127.0.0.1 localhost", *(f"{node.address} {node.name}" for node in listed_nodes)]
     return "\n".join(lines) + "\n"
 
@@ -129,7 +129,7 @@ def _push(instance: str, path: str, text: str, mode: str = "0644") -> None:
     )
 
 
-def make_room_for_containers(name: str) -> None:
+def enable_nested_lxcfs(name: str) -> None:
     """Create /var/lib/lxcfs in a stopped instance, so that nested containers can use the host's lxcfs.
 
     The ``lxc.mount.hook`` of lxcfs mounts it at start only if the directory exists; the package creates it too late.
@@ -137,28 +137,28 @@ def make_room_for_containers(name: str) -> None:
     run(["incus", "file", "create", "--type", "directory", f"{name}/var/lib/lxcfs"])
 
 
-def give_file_system(name: str) -> None:
+def attach_file_system(name: str) -> None:
     """Give a stopped instance a separate file system for its containers, like a real second machine.
 
     Btrfs finds previously received snapshots by UUID. On a shared file system it may find another instance's copy and
     reject it.
     """
-    take_file_system(name)
+    remove_file_system(name)
     run(["incus", "storage", "create", name, "btrfs", f"size={FILE_SYSTEM_SIZE}"], timeout=300)
     run(["incus", "storage", "volume", "create", name, VOLUME])
     run(["incus", "storage", "volume", "attach", name, VOLUME, name, str(POOL_FOLDER.parent)])
 
 
-def take_file_system(name: str) -> None:
+def remove_file_system(name: str) -> None:
     """Remove an instance's separate file system, if it has one."""
-    if attempt(["incus", "storage", "show", name]).returncode == 0:
-        attempt(["incus", "storage", "volume", "delete", name, VOLUME])
+    if run_unchecked(["incus", "storage", "show", name]).returncode == 0:
+        run_unchecked(["incus", "storage", "volume", "delete", name, VOLUME])
         run(["incus", "storage", "delete", name])
 
 
 def start(name: str) -> None:
     """Start a node and wait for its SSH server; raise GridError on timeout."""
-    if listed()[name].state != "Running":
+    if list_instances()[name].state != "Running":
         run(["incus", "start", name], timeout=120)
     # The base image has no host keys; generate them on first start.
     script = (
@@ -167,7 +167,7 @@ def start(name: str) -> None:
     )
     deadline = time.monotonic() + START_SECONDS
     while time.monotonic() < deadline:
-        if attempt(["incus", "exec", name, "--", "sh", "-c", script], timeout=30).returncode == 0:
+        if run_unchecked(["incus", "exec", name, "--", "sh", "-c", script], timeout=30).returncode == 0:
             return
         time.sleep(0.3)
     raise GridError(f"SSH on {name} did not start within {START_SECONDS} s", f"incus exec {name} -- journalctl -b")
@@ -186,8 +186,8 @@ def stop(name: str, *, force: bool = False, timeout: int = 180) -> None:
     """
     command = ["incus", "stop", name] + (["--force"] if force else ["--timeout", str(timeout)])
     deadline = time.monotonic() + timeout
-    while listed()[name].state != "Stopped":
-        result = attempt(command, timeout=timeout + 30)
+    while list_instances()[name].state != "Stopped":
+        result = run_unchecked(command, timeout=timeout + 30)
         if result.returncode == 0:
             return
         if "busy" not in result.stderr or time.monotonic() > deadline:
@@ -207,5 +207,5 @@ def set_cpu_allowance(name: str, percent: int) -> None:
 
 def delete(name: str) -> None:
     """Remove a node if it exists, even if it is running."""
-    if attempt(["incus", "info", name]).returncode == 0:
+    if run_unchecked(["incus", "info", name]).returncode == 0:
         run(["incus", "delete", "--force", name], timeout=120)

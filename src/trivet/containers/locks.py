@@ -14,26 +14,26 @@ POLL_SECONDS = 0.2
 
 
 @contextmanager
-def locked(file: Path, waiting: Callable[[], None] = lambda: None) -> Iterator[None]:
+def locked(file: Path, on_wait: Callable[[], None] = lambda: None) -> Iterator[None]:
     """Hold an exclusive lock on ``file``, which is created if missing and never removed.
 
     If another process holds the lock, call ``on_wait`` once and then block.
     """
-    descriptor = _opened(file)
+    descriptor = _open_lock_file(file)
     try:
         try:
             fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            waiting()
+            on_wait()
             fcntl.flock(descriptor, fcntl.LOCK_EX)
         yield
     finally:
         os.close(descriptor)
 
 
-def taken(file: Path) -> int | None:
+def try_lock(file: Path) -> int | None:
     """Lock a file and return the descriptor that holds the lock; None if it is already locked."""
-    descriptor = _opened(file)
+    descriptor = _open_lock_file(file)
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
@@ -42,7 +42,7 @@ def taken(file: Path) -> int | None:
     return descriptor
 
 
-def taken_folder(folder: Path) -> int:
+def lock_directory(folder: Path) -> int:
     """Lock a directory and return the descriptor that holds the lock; raise BlockingIOError if it is already locked."""
     descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
@@ -54,7 +54,7 @@ def taken_folder(folder: Path) -> int:
 
 
 @contextmanager
-def in_turn(file: Path, waiting: Callable[[], object]) -> Iterator[None]:
+def fifo_lock(file: Path, on_wait: Callable[[], object]) -> Iterator[None]:
     """Hold an exclusive lock that is granted to processes and threads in arrival order. Leaves no files behind.
 
     Each caller creates a ticket, a locked file named ``<file>.<number>``. The lowest live ticket holds the lock.
@@ -62,10 +62,10 @@ def in_turn(file: Path, waiting: Callable[[], object]) -> Iterator[None]:
     Args:
         on_wait: Called repeatedly while waiting; may raise to give up.
     """
-    ticket, descriptor = _number(file)
+    ticket, descriptor = _take_ticket(file)
     try:
-        while any(_lives(other) for other in _numbers(file) if other < ticket):
-            waiting()
+        while any(_is_held(other) for other in _list_tickets(file) if other < ticket):
+            on_wait()
             time.sleep(POLL_SECONDS)
         yield
     finally:
@@ -73,11 +73,11 @@ def in_turn(file: Path, waiting: Callable[[], object]) -> Iterator[None]:
         os.close(descriptor)
 
 
-def _numbers(file: Path) -> list[Path]:
+def _list_tickets(file: Path) -> list[Path]:
     return sorted(file.parent.glob(f"{file.name}.[0-9]*"))
 
 
-def _number(file: Path) -> tuple[Path, int]:
+def _take_ticket(file: Path) -> tuple[Path, int]:
     """Create the next ticket; return its file and the descriptor that keeps it locked."""
     file.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     directory = os.open(file.parent, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
@@ -85,14 +85,14 @@ def _number(file: Path) -> tuple[Path, int]:
         # Issue tickets one at a time, and lock each file before it becomes visible.
         fcntl.flock(directory, fcntl.LOCK_EX)
         last = 0
-        for existing in _numbers(file):
-            if _lives(existing):
+        for existing in _list_tickets(file):
+            if _is_held(existing):
                 last = int(existing.suffix[1:])
             else:
                 existing.unlink(missing_ok=True)
         ticket = file.with_name(f"{file.name}.{last + 1:09}")
         staged = file.with_name(f".{ticket.name}")
-        descriptor = _opened(staged)
+        descriptor = _open_lock_file(staged)
         fcntl.flock(descriptor, fcntl.LOCK_EX)
         staged.rename(ticket)
         return ticket, descriptor
@@ -100,10 +100,10 @@ def _number(file: Path) -> tuple[Path, int]:
         os.close(directory)
 
 
-def _lives(number: Path) -> bool:
+def _is_held(ticket: Path) -> bool:
     """Return whether a ticket is still locked; a killed process leaves an unlocked file."""
     with suppress(FileNotFoundError):
-        descriptor = os.open(number, os.O_RDONLY | os.O_CLOEXEC)
+        descriptor = os.open(ticket, os.O_RDONLY | os.O_CLOEXEC)
         try:
             fcntl.flock(descriptor, fcntl.LOCK_SH | fcntl.LOCK_NB)
         except BlockingIOError:
@@ -113,6 +113,6 @@ def _lives(number: Path) -> bool:
     return False
 
 
-def _opened(file: Path) -> int:
+def _open_lock_file(file: Path) -> int:
     file.parent.mkdir(parents=True, exist_ok=True)
     return os.open(file, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)

@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from trivet.containers.shell import attempt, run
+from trivet.containers.shell import run, run_unchecked
 from trivet.errors import GridError
 from trivet.node.specs import debian
 
@@ -33,7 +33,7 @@ WAIT_SECONDS = 90
 LXCFS_SECONDS = 10
 
 
-def under_systemd() -> bool:
+def is_systemd_running() -> bool:
     """Return whether systemd is PID 1 (sd_booted(3))."""
     return Path("/run/systemd/system").is_dir()
 
@@ -55,7 +55,7 @@ def debian_mirror() -> tuple[str, str]:
         if path.is_file() and path != BACKPORTS_LIST:
             text += path.read_text(encoding="utf-8", errors="replace") + "\n"
     sources = re.findall(r"^\s*(?:deb\s+(?:\[[^\]]*\]\s+)?|URIs:\s*)(\S+)", text, re.MULTILINE)
-    addresses = [address for source in sources if (address := _address_of(source))]
+    addresses = [address for source in sources if (address := _mirror_url(source))]
     security = next((a for a in addresses if a.endswith("debian-security")), None)
     main = next((a for a in addresses if a.endswith("/debian")), None)
     if main is None:
@@ -65,7 +65,7 @@ def debian_mirror() -> tuple[str, str]:
     return main, security or f"{main}-security"
 
 
-def _address_of(source: str) -> str | None:
+def _mirror_url(source: str) -> str | None:
     """Return the mirror URL of an apt source, following the ``mirror+file:`` form of Debian's cloud images.
 
     The URL uses HTTP, which the grid's package cache requires; the packages are signed.
@@ -79,7 +79,7 @@ def _address_of(source: str) -> str | None:
     return f"http://{rest.rstrip('/')}" if separator and scheme in ("http", "https") else None
 
 
-def prepare(progress: Progress, more_packages: Sequence[str] = ()) -> None:
+def prepare(progress: Progress, extra_packages: Sequence[str] = ()) -> None:
     """Install, start and configure everything that the grids on this machine share. Idempotent.
 
     Raises:
@@ -87,22 +87,24 @@ def prepare(progress: Progress, more_packages: Sequence[str] = ()) -> None:
     """
     if os.geteuid() != 0:
         raise GridError("only root can create containers and networks", "sudo trivet lab up")
-    install_packages(progress, more_packages)
+    install_packages(progress, extra_packages)
     start_daemon(progress)
     set_kernel_limits()
     ensure_pool(progress)
 
 
-def _missing(packages: Sequence[str]) -> list[str]:
+def _missing_packages(packages: Sequence[str]) -> list[str]:
     """Return the packages that are not installed. dpkg-query reports unknown packages only on stderr."""
-    output = attempt(["dpkg-query", "--show", "--showformat", "${Package} ${db:Status-Status}\n", *packages]).stdout
+    output = run_unchecked(
+        ["dpkg-query", "--show", "--showformat", "${Package} ${db:Status-Status}\n", *packages]
+    ).stdout
     return [package for package in packages if f"{package} installed" not in output.splitlines()]
 
 
-def install_packages(progress: Progress, more_packages: Sequence[str] = ()) -> None:
+def install_packages(progress: Progress, extra_packages: Sequence[str] = ()) -> None:
     """Install missing packages; on Debian 12, Incus comes from backports."""
-    missing = _missing((*GRID_PACKAGES, *more_packages))
-    missing_incus = _missing(INCUS_PACKAGES)
+    missing = _missing_packages((*GRID_PACKAGES, *extra_packages))
+    missing_incus = _missing_packages(INCUS_PACKAGES)
     if not missing and not missing_incus:
         return
     progress("installing " + ", ".join([*missing_incus, *missing]))
@@ -142,24 +144,26 @@ def _add_backports() -> None:
     )
 
 
-def daemon_answers(timeout: int = 5) -> bool:
-    return attempt(["incus", "admin", "waitready", "--timeout", str(timeout)], timeout=timeout + 10).returncode == 0
+def is_daemon_ready(timeout: int = 5) -> bool:
+    return (
+        run_unchecked(["incus", "admin", "waitready", "--timeout", str(timeout)], timeout=timeout + 10).returncode == 0
+    )
 
 
 def start_daemon(progress: Progress) -> None:
     """Start lxcfs and Incus and wait until the daemon responds; raise GridError on timeout."""
     _start_lxcfs()
     _mount_controllers()
-    if daemon_answers(timeout=2):
+    if is_daemon_ready(timeout=2):
         return
     progress("starting the Incus daemon")
-    if under_systemd():
+    if is_systemd_running():
         run(["systemctl", "start", "incus.socket", "incus.service"], timeout=WAIT_SECONDS)
     else:
         _start_without_systemd()
     deadline = time.monotonic() + WAIT_SECONDS
     while time.monotonic() < deadline:
-        if daemon_answers():
+        if is_daemon_ready():
             return
     raise GridError("the Incus daemon is not responding", "tail /var/log/incus/incus.log /run/trivet-lab/incusd.log")
 
@@ -171,14 +175,14 @@ def _start_lxcfs() -> None:
         GridError: lxcfs does not serve its files. Since version 6 (Debian 13) it reads process personalities, which a
             hardened kernel may deny; containers would then fail to start with no explanation.
     """
-    if under_systemd():
+    if is_systemd_running():
         run(["systemctl", "start", "lxcfs.service"], timeout=WAIT_SECONDS)
     else:
         _start_lxcfs_without_systemd()
     deadline = time.monotonic() + LXCFS_SECONDS
     while problem := _lxcfs_problem():
         if time.monotonic() > deadline:
-            log = "journalctl -u lxcfs -n 20" if under_systemd() else f"tail {RUN_DIRECTORY}/lxcfs.log"
+            log = "journalctl -u lxcfs -n 20" if is_systemd_running() else f"tail {RUN_DIRECTORY}/lxcfs.log"
             raise GridError(f"lxcfs is not serving the files that containers need: {problem}", log)
         time.sleep(0.1)
 
@@ -257,7 +261,7 @@ def set_kernel_limits() -> None:
 
 def ensure_pool(progress: Progress) -> None:
     """Create the grids' storage pool if it is missing. It uses btrfs for instant clones."""
-    if attempt(["incus", "storage", "show", POOL]).returncode == 0:
+    if run_unchecked(["incus", "storage", "show", POOL]).returncode == 0:
         return
     progress("creating the storage pool")
     POOL_FOLDER.parent.mkdir(parents=True, exist_ok=True)
@@ -267,7 +271,7 @@ def ensure_pool(progress: Progress) -> None:
     run(["incus", "storage", "create", POOL, "btrfs", source], timeout=300)
 
 
-def proxy_of_packages() -> dict[str, str]:
+def apt_proxy_environment() -> dict[str, str]:
     """Return this machine's apt proxy as an ``http_proxy`` variable, since mmdebstrap ignores apt's configuration."""
     output = run(["apt-config", "shell", "PROXY", "Acquire::http::Proxy"]).strip()
     address = output.removeprefix("PROXY=").strip("'")

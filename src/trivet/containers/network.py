@@ -6,7 +6,7 @@ from __future__ import annotations
 import json
 
 from trivet.containers import forwarding
-from trivet.containers.shell import attempt, run
+from trivet.containers.shell import run, run_unchecked
 
 # Larger than any metric in use, so that the bridge's own route wins while the bridge is up.
 GUARD_METRIC = "4294967290"
@@ -14,10 +14,10 @@ GUARD_METRIC = "4294967290"
 
 def ensure_network(bridge: str, host_address: str, subnet: str) -> None:
     """Create the guard route and then the bridge, so that traffic for the grid never leaves this machine."""
-    if not guard_route_present(subnet):
+    if not has_guard_route(subnet):
         run(["ip", "route", "add", "unreachable", subnet, "metric", GUARD_METRIC])
-    forwarding.let_pass(bridge)
-    if attempt(["incus", "network", "show", bridge]).returncode == 0:
+    forwarding.allow_bridge(bridge)
+    if run_unchecked(["incus", "network", "show", bridge]).returncode == 0:
         return
     run(
         [
@@ -36,7 +36,7 @@ def ensure_network(bridge: str, host_address: str, subnet: str) -> None:
     )
 
 
-def guard_route_present(subnet: str) -> bool:
+def has_guard_route(subnet: str) -> bool:
     """Return whether the subnet's ``unreachable`` route exists."""
     routes = json.loads(run(["ip", "-j", "route", "show", "type", "unreachable"]) or "[]")
     return any(route.get("dst") == subnet for route in routes)
@@ -44,8 +44,8 @@ def guard_route_present(subnet: str) -> bool:
 
 def remove_network(bridge: str, subnet: str) -> None:
     """Remove the bridge, then the guard route."""
-    if attempt(["incus", "network", "show", bridge]).returncode == 0:
+    if run_unchecked(["incus", "network", "show", bridge]).returncode == 0:
         run(["incus", "network", "delete", bridge])
-    forwarding.forget(bridge)
-    if guard_route_present(subnet):
+    forwarding.remove_rules(bridge)
+    if has_guard_route(subnet):
         run(["ip", "route", "del", "unreachable", subnet, "metric", GUARD_METRIC])

@@ -31,14 +31,14 @@ def run(
     Raises:
         GridError: The command failed or timed out; a failure includes its last lines of output.
     """
-    completed = attempt(command, stdin=stdin, timeout=timeout, environment=environment, own_session=own_session)
+    completed = run_unchecked(command, stdin=stdin, timeout=timeout, environment=environment, own_session=own_session)
     if completed.returncode != 0:
         output = (completed.stderr or completed.stdout).strip().splitlines()[-6:]
         raise GridError(f"`{shlex.join(command)}` failed with exit code {completed.returncode}: " + " / ".join(output))
     return completed.stdout
 
 
-def attempt(
+def run_unchecked(
     command: Sequence[str],
     *,
     stdin: str | IO[bytes] | None = None,
@@ -68,7 +68,7 @@ def attempt(
 
 
 @contextmanager
-def started(
+def spawn(
     command: Sequence[str],
     *,
     stdin: int | IO[bytes] = subprocess.DEVNULL,

@@ -15,19 +15,19 @@ from trivet.node.specs import debian
 from trivet.paths import labs_directory
 
 SUBNET_PREFIX = "10.86"
-FIRST_EDGE_HOST, MOST_EDGES = 6, 4
+FIRST_EDGE_HOST, MAX_EDGES = 6, 4
 FIRST_NODE_HOST = 11
 FIRST_GATEWAY_HOST = 21
 FIRST_WEB_HOST = 31
 LAST_WEB_HOST = 240
 GRID_HOST = 251
 FIRST_MEMBER_HOST = 241
-MOST_MEMBERS = 10
+MAX_GRID_MACHINES = 10
 """Maximum number of grid machines, including the first."""
-MOST_GRIDS = 200
+MAX_GRIDS = 200
 # A grid's name is the prefix of its machines' names.
-LONGEST_GRID_NAME = 20
-LONGEST_HOST_NAME = 63
+MAX_GRID_NAME_LENGTH = 20
+MAX_HOST_NAME_LENGTH = 63
 FILE = "lab.json"
 """Also read by the inventory plugin."""
 
@@ -155,25 +155,26 @@ def _node(data: dict[str, Any]) -> GridNode:
     return GridNode(**formats.known_keys(GridNode, data))
 
 
-def check_name(name: str, what: str = "a lab", longest: int = LONGEST_GRID_NAME) -> None:
+def check_name(name: str, kind: str = "a lab", max_length: int = MAX_GRID_NAME_LENGTH) -> None:
     """Raise InputError unless ``name`` is valid as a host name or host name prefix."""
     plain = name.replace("-", "")
     if not (
         plain.isascii()
         and plain.isalnum()
         and name == name.lower()
-        and len(name) <= longest
+        and len(name) <= max_length
         and name[0].isalpha()
         and name[-1] != "-"
     ):
         raise InputError(
-            f"{name!r} is not a valid name for {what}: use up to {longest} lower-case letters, digits and inner dashes"
+            f"{name!r} is not a valid name for {kind}: use up to {max_length} lower-case letters, "
+            "digits and inner dashes"
         )
 
 
 def free_index(taken: set[int]) -> int:
     """Return the lowest unused subnet index; raise GridError if none is left."""
-    for index in range(1, MOST_GRIDS):
+    for index in range(1, MAX_GRIDS):
         if index not in taken:
             return index
     raise GridError("there are too many labs on this machine", "trivet lab down NAME")

@@ -15,8 +15,8 @@ from trivet.errors import InputError
 from trivet.node.specs.metrics import INTERVAL_SECONDS
 
 VARIABLE = "trivet_autoscale"
-MOST_NODES = 100
-AHEAD_MINUTES = 25
+MAX_NODES = 100
+FORECAST_MINUTES = 25
 """Forecast horizon: long enough to create a machine and warm its opcache."""
 WEEK_MINUTES = 7 * 1440
 
@@ -47,11 +47,11 @@ class Limits:
                 f"{inventory}: {VARIABLE} is {'not set' if settings is None else 'not a dictionary'}", hint
             )
         ranges = {
-            "min": (0, MOST_NODES),
-            "max": (settings.get("min", 0), MOST_NODES),
+            "min": (0, MAX_NODES),
+            "max": (settings.get("min", 0), MAX_NODES),
             "target_percent": (10, 90),
             "calm_seconds": (60, 86400),
-            "max_node_hours": (0, MOST_NODES * 720),
+            "max_node_hours": (0, MAX_NODES * 720),
         }
         if unknown := sorted(map(str, settings.keys() - ranges.keys())):
             raise InputError(f"{inventory}: {VARIABLE} has unknown key {unknown[0]} (valid: {', '.join(ranges)})", hint)
@@ -89,12 +89,12 @@ def queries(limits: Limits) -> dict[str, str]:
     workers = "sum(avg_over_time(trivet_requests_in_flight[1m])) / min(max_over_time(trivet_workers[1m]))"
     processors = "sum(rate(trivet_php_cpu_seconds_total[1m])) / min(max_over_time(trivet_cpus[1m]))"
     load = f"(({workers}) > ({processors}) or ({processors}))"
-    forecast_query = f"max_over_time({load}[{AHEAD_MINUTES}m:1m] offset {{}}m)"
+    forecast_query = f"max_over_time({load}[{FORECAST_MINUTES}m:1m] offset {{}}m)"
     return {
         "now": load,
         "peak": f"max_over_time({load}[{limits.calm_seconds}s:30s])",
-        "last_week": forecast_query.format(WEEK_MINUTES - AHEAD_MINUTES),
-        "week_before": forecast_query.format(2 * WEEK_MINUTES - AHEAD_MINUTES),
+        "last_week": forecast_query.format(WEEK_MINUTES - FORECAST_MINUTES),
+        "week_before": forecast_query.format(2 * WEEK_MINUTES - FORECAST_MINUTES),
         "node_hours": f"sum(sum_over_time(trivet_web_node[30d])) * {INTERVAL_SECONDS} / 3600",
         "changing": "max(max_over_time(trivet_change[1m]))",
     }

@@ -6,7 +6,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from trivet.node.services.metrics.alert_rules import ALERT_RULES, CHANGING
+from trivet.node.services.metrics.alert_rules import ALERT_RULES, CHANGE_QUERY
 from trivet.node.services.metrics.charts import CHARTS, Chart
 
 UNITS = {"per second": "ops", "seconds": "s", "ratio": "percentunit", "count": "short"}
@@ -19,7 +19,7 @@ ROUTES = Chart(
 )
 
 
-def of_environment(query: str, environment: str) -> str:
+def restrict_to_environment(query: str, environment: str) -> str:
     selector = f'{{environment="{environment}"'
     return re.sub(r"\b(trivet_\w+)(\{)?", lambda match: f"{match[1]}{selector}{',' if match[2] else '}'}", query)
 
@@ -31,7 +31,7 @@ def grafana_dashboard(environment: str) -> dict[str, Any]:
         "datasource": SOURCE,
         "enable": True,
         "iconColor": "purple",
-        "expr": of_environment("max(trivet_change) > 0", environment),
+        "expr": restrict_to_environment("max(trivet_change) > 0", environment),
         "titleFormat": "change",
     }
     return {
@@ -48,7 +48,7 @@ def _panel(number: int, chart: Chart, environment: str) -> dict[str, Any]:
     targets = [
         {
             "refId": chr(ord("A") + index),
-            "expr": of_environment(query, environment).replace("$window", "$__rate_interval"),
+            "expr": restrict_to_environment(query, environment).replace("$window", "$__rate_interval"),
             "legendFormat": name.replace("{", "{{").replace("}", "}}"),
         }
         for index, (name, query) in enumerate(chart.lines.items())
@@ -69,11 +69,11 @@ def prometheus_rules(environment: str) -> dict[str, Any]:
     rules = [
         {
             "alert": f"Trivet{rule.name.capitalize()}",
-            "expr": of_environment(f"({rule.query}) unless on () ({CHANGING})", environment),
+            "expr": restrict_to_environment(f"({rule.query}) unless on () ({CHANGE_QUERY})", environment),
             "for": f"{rule.seconds}s",
             "labels": {"environment": environment},
             "annotations": {
-                "summary": re.sub(r"\{(\w+)(:[^}]*)?\}", _templated, rule.reason),
+                "summary": re.sub(r"\{(\w+)(:[^}]*)?\}", _to_prometheus_template, rule.reason),
                 "next_command": rule.command.format(environment=environment),
             },
         }
@@ -82,7 +82,7 @@ def prometheus_rules(environment: str) -> dict[str, Any]:
     return {"groups": [{"name": f"trivet-{environment}", "rules": rules}]}
 
 
-def _templated(field: re.Match[str]) -> str:
+def _to_prometheus_template(field: re.Match[str]) -> str:
     if field[1] != "value":
         return f"{{{{ $labels.{field[1]} }}}}"
     return "{{ $value | humanizePercentage }}" if field[2].endswith("%") else '{{ $value | printf "%.1f" }}'

@@ -11,18 +11,18 @@ from dataclasses import dataclass, field
 from html import escape
 from typing import Any
 
-from trivet.text import visible
+from trivet.text import escape_controls
 
-ROW, LETTER = 17, 6.7
-NARROWEST = 2.0
-DEEPEST = 260
+ROW_HEIGHT, CHARACTER_WIDTH = 17, 6.7
+MIN_WIDTH = 2.0
+MAX_DEPTH = 260
 HOT_SPOTS = 10
 LIBRARY = re.compile(
     r"(\{closure:)?(Magento\\Framework\\|Zend|Laminas\\|Composer\\|Symfony\\|Guzzle|Monolog\\|Credis_|Cm[_\\]|PDO"
     r"|Redis::|/app/vendor/magento/framework/|[a-z_0-9]+$)"
 )
 """Matches framework and library functions, whose time is attributed to their caller."""
-_PASSING = re.compile(r"\\Interceptor::|/Interception/Interceptor\.php")
+_INTERCEPTOR = re.compile(r"\\Interceptor::|/Interception/Interceptor\.php")
 """Matches Magento's plugin interceptors, which make up half of a stack's depth but take almost no time."""
 
 Stacks = Mapping[str, int]
@@ -30,7 +30,7 @@ Stacks = Mapping[str, int]
 
 def _frames(stack: str) -> list[str]:
     *outer, last = stack.split(";")
-    return [*(name for name in outer if not _PASSING.search(name)), last][-DEEPEST:]
+    return [*(name for name in outer if not _INTERCEPTOR.search(name)), last][-MAX_DEPTH:]
 
 
 def hot_spots(stacks: Stacks) -> list[dict[str, Any]]:
@@ -63,8 +63,8 @@ def flame_graph(stacks: Stacks, width: int = 1100) -> str:
             call = call.inner.setdefault(name, _Call())
             call.milliseconds += milliseconds
     scale = width / max(1, root.milliseconds)
-    placed = list(_placed(root, 0.0, 0, scale))
-    height = ROW * (1 + max((depth for *_, depth in placed), default=0))
+    placed = list(_layout(root, 0.0, 0, scale))
+    height = ROW_HEIGHT * (1 + max((depth for *_, depth in placed), default=0))
     boxes = "".join(_box(name, spent * scale, spent / root.milliseconds, x, depth) for name, spent, x, depth in placed)
     return (
         f'<svg xmlns="http://www.w3.org/2000/svg" class="flame" viewBox="0 0 {width} {height}" role="img"'
@@ -72,27 +72,28 @@ def flame_graph(stacks: Stacks, width: int = 1100) -> str:
     )
 
 
-def _placed(call: _Call, x: float, depth: int, scale: float) -> Iterator[tuple[str, int, float, int]]:
+def _layout(call: _Call, x: float, depth: int, scale: float) -> Iterator[tuple[str, int, float, int]]:
     for name, inner in sorted(call.inner.items(), key=lambda item: (-item[1].milliseconds, item[0])):
-        if inner.milliseconds * scale < NARROWEST:
+        if inner.milliseconds * scale < MIN_WIDTH:
             return
         yield name, inner.milliseconds, x, depth
-        yield from _placed(inner, x, depth + 1, scale)
+        yield from _layout(inner, x, depth + 1, scale)
         x += inner.milliseconds * scale
 
 
 def _box(name: str, width: float, share: float, x: float, depth: int) -> str:
     shade = zlib.crc32(name.encode(errors="replace")) % 14
     colour = f"hsl({205 + shade},45%,80%)" if LIBRARY.match(name) else f"hsl({24 + shade},90%,72%)"
-    name, max_characters = visible(name), int((width - 6) / LETTER)
+    name, max_characters = escape_controls(name), int((width - 6) / CHARACTER_WIDTH)
     short = name if len(name) <= max_characters else f"…{name[1 - max_characters :]}"
     label = (
-        f'<text x="{x + 3:.1f}" y="{depth * ROW + 12}" fill="#18212f">{escape(short)}</text>'
+        f'<text x="{x + 3:.1f}" y="{depth * ROW_HEIGHT + 12}" fill="#18212f">{escape(short)}</text>'
         if max_characters > 4
         else ""
     )
     return (
         f"<g><title>{escape(name)}: {share:.1%}</title>"
-        f'<rect x="{x:.1f}" y="{depth * ROW}" width="{width - 0.5:.1f}" height="{ROW - 1}" rx="2" fill="{colour}"/>'
+        f'<rect x="{x:.1f}" y="{depth * ROW_HEIGHT}" width="{width - 0.5:.1f}" height="{ROW_HEIGHT - 1}" '
+        f'rx="2" fill="{colour}"/>'
         f"{label}</g>"
     )

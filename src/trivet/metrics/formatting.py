@@ -36,7 +36,7 @@ def route_cells(route: Mapping[str, Any]) -> tuple[str, ...]:
 ROUTE_COLUMNS = ("requests", "failed", "median", "p95", "total time", "CPU", "waiting", "memory")
 
 
-def statement_told(statement: Mapping[str, Any]) -> str:
+def describe_statement(statement: Mapping[str, Any]) -> str:
     scan = ", without an index" if statement["full_scan"] else ""
     longest = amount(statement["longest_seconds"], "seconds")
     return f"{statement['count']:,} times, up to {longest} and {statement['rows_examined']:,} rows{scan}"

@@ -8,27 +8,27 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 Data = dict[str, Any]
-Answers = Mapping[str, Data]
+Responses = Mapping[str, Data]
 """Responses by machine name."""
-SHOWN = 20
-CLOCK_SECONDS = 1.0
+MAX_ROWS = 20
+TOLERANCE_SECONDS = 1.0
 """Timing tolerance, because the slow log has whole seconds."""
 
 
-def requests(answers: Answers) -> list[Data]:
+def requests(responses: Responses) -> list[Data]:
     """Return all requests, newest first, each with its machine."""
-    merged = [{**item, "node": node} for node, response in answers.items() for item in response["requests"]]
+    merged = [{**item, "node": node} for node, response in responses.items() for item in response["requests"]]
     return sorted(merged, key=lambda item: -item["at"])
 
 
-def statements(answers: Answers, during: Sequence[Data] | None = None) -> list[Data]:
+def statements(responses: Responses, during: Sequence[Data] | None = None) -> list[Data]:
     """Return the statements with the highest total time.
 
     Args:
         during: Include only statements that ran during one of these requests. The slow log has no request IDs.
     """
     groups: dict[str, list[Data]] = {}
-    for item in (item for response in answers.values() for item in response["statements"]):
+    for item in (item for response in responses.values() for item in response["statements"]):
         if during is None or any(_within(run, request) for run in item["runs"] for request in during):
             groups.setdefault(item["text"], []).append(item)
     merged = [
@@ -42,18 +42,18 @@ def statements(answers: Answers, during: Sequence[Data] | None = None) -> list[D
         }
         for text, items in groups.items()
     ]
-    return sorted(merged, key=lambda item: -item["seconds"])[:SHOWN]
+    return sorted(merged, key=lambda item: -item["seconds"])[:MAX_ROWS]
 
 
-def _within(moment: float, request: Data) -> bool:
-    return bool(request["at"] - CLOCK_SECONDS <= moment <= request["at"] + request["seconds"])
+def _within(timestamp: float, request: Data) -> bool:
+    return bool(request["at"] - TOLERANCE_SECONDS <= timestamp <= request["at"] + request["seconds"])
 
 
-def errors(answers: Answers) -> list[Data]:
+def errors(responses: Responses) -> list[Data]:
     """Return the error groups: those new since the last deploy first, then the most recent."""
-    deployed = min((response["deployed"] for response in answers.values() if response["deployed"]), default=None)
+    deployed = min((response["deployed"] for response in responses.values() if response["deployed"]), default=None)
     groups: dict[tuple[str, str], list[Data]] = {}
-    for item in (item for response in answers.values() for item in response["errors"]):
+    for item in (item for response in responses.values() for item in response["errors"]):
         groups.setdefault((item["kind"], item["place"]), []).append(item)
     merged = []
     for items in groups.values():

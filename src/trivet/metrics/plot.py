@@ -33,10 +33,10 @@ class Plot:
     marks: tuple[tuple[float, float, str], ...]
 
 
-def plot(chart: Mapping[str, Any], figures: Mapping[str, Any]) -> Plot:
+def plot(chart: Mapping[str, Any], summary: Mapping[str, Any]) -> Plot:
     """Lay out one of a summary's ``charts``."""
-    start, unit = figures["start"], chart["unit"]
-    span = figures["step"] * max((len(line) - 1 for line in chart["lines"].values()), default=0) or figures["seconds"]
+    start, unit = summary["start"], chart["unit"]
+    span = summary["step"] * max((len(line) - 1 for line in chart["lines"].values()), default=0) or summary["seconds"]
     present = {name: [value for value in line if value is not None] for name, line in chart["lines"].items()}
     top = _rounded_up(max((max(line) for line in present.values() if line), default=0.0))
     lines = tuple(
@@ -45,7 +45,7 @@ def plot(chart: Mapping[str, Any], figures: Mapping[str, Any]) -> Plot:
     scale = (RIGHT - LEFT) / span
     marks = tuple(
         (x, round(max(1.5, min(RIGHT - x, (mark["seconds"] or 0) * scale)), 1), mark["what"])
-        for mark in figures["marks"]
+        for mark in summary["marks"]
         if LEFT <= (x := round(LEFT + (mark["began"] - start) * scale, 1)) <= RIGHT
     )
     levels = tuple((BOTTOM - (BOTTOM - TOP) * part, amount(top * part, unit)) for part in (0, 0.5, 1))

@@ -11,8 +11,8 @@ from enum import StrEnum
 from trivet.errors import InputError
 
 FLAG, VALUE = False, True
-SHOWN: Mapping[str, bool] = {"--json": FLAG}
-WORD = r"[A-Za-z0-9_][A-Za-z0-9_.-]*"
+OUTPUT_OPTIONS: Mapping[str, bool] = {"--json": FLAG}
+DEFAULT_PATTERN = r"[A-Za-z0-9_][A-Za-z0-9_.-]*"
 
 Values = Mapping[str, str]
 """Argument values by name. A flag is ``true`` or empty."""
@@ -54,7 +54,7 @@ class Argument:
     option: str = ""
     required: bool = True
     flag: bool = False
-    pattern: str = WORD
+    pattern: str = DEFAULT_PATTERN
     longest: int = 200
     choices: tuple[str, ...] = ()
     among: str = ""
@@ -112,7 +112,7 @@ class Form:
 
 
 @dataclass(frozen=True, slots=True)
-class Verb:
+class Action:
     """A ``trivet`` command that users can run over SSH, in the console or through the REST API.
 
     Attributes:
@@ -126,7 +126,7 @@ class Verb:
     """
 
     role: str
-    options: Mapping[str, bool] = field(default_factory=lambda: SHOWN)
+    options: Mapping[str, bool] = field(default_factory=lambda: OUTPUT_OPTIONS)
     added: tuple[str, ...] = ()
     rest: bool = False
     branch: bool = True

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from trivet.model.action import FLAG, SHOWN, VALUE, Argument, Form, Trait, Verb
+from trivet.model.action import FLAG, OUTPUT_OPTIONS, VALUE, Action, Argument, Form, Trait
 from trivet.model.roles import ADMIN, CONTRIBUTOR, OPERATOR, VIEWER
 from trivet.model.size import SIZES
 from trivet.user_input import VARIABLE_NAME
@@ -14,14 +14,14 @@ BRANCH, MERGE, ROLLBACK, RECOVER = "branch", "environment merge", "rollback", "r
 """Actions that other modules refer to."""
 
 _YES = ("--yes",)
-_LINES = {**SHOWN, "--lines": VALUE, "-n": VALUE, "--follow": FLAG, "-f": FLAG}
+_LOG_OPTIONS = {**OUTPUT_OPTIONS, "--lines": VALUE, "-n": VALUE, "--follow": FLAG, "-f": FLAG}
 _RELATIONSHIP = {"--relationship": VALUE, "-r": VALUE}
 _PATH = r"(?![-/])(?!(.*/)?\.\.(/|$))[^\x00-\x1f\x7f-\x9f]+"
 """Any relative path without ``..``, control characters or a leading dash."""
 _VARIABLE = Argument("name", "Name", "NAME, env:NAME, php:NAME or build:NAME.", pattern=VARIABLE_NAME)
 _NODE = Argument("node", "Node", "Leave empty for all nodes.", "--node", required=False, among="nodes")
 _BACKUP = Argument("backup", "Backup", "Leave empty for the latest.", "--backup", required=False, among="backups")
-_RESTORED = (
+_RESTORE_ARGUMENTS = (
     _BACKUP,
     Argument(
         "to",
@@ -38,22 +38,22 @@ _RESTORED = (
 )
 
 
-def _of_cluster(role: str, form: Form, added: tuple[str, ...] = _YES) -> Verb:
-    return Verb(role, added=added, cluster=True, form=form)
+def _cluster_action(role: str, form: Form, added: tuple[str, ...] = _YES) -> Action:
+    return Action(role, added=added, cluster=True, form=form)
 
 
-def _rotation(slug: str, title: str, summary: str, takes: Trait, *arguments: Argument) -> Verb:
-    return _of_cluster(OPERATOR, Form(slug, title, summary, takes, arguments, "changes", planned=True))
+def _rollout_action(slug: str, title: str, summary: str, precondition: Trait, *arguments: Argument) -> Action:
+    return _cluster_action(OPERATOR, Form(slug, title, summary, precondition, arguments, "changes", planned=True))
 
 
-VERBS: Mapping[str, Verb] = {
-    "environment list": Verb(VIEWER, branch=False),
-    "environment info": Verb(VIEWER),
-    "environment url": Verb(VIEWER, {}),
-    "environment snapshot list": Verb(VIEWER),
-    "activity list": Verb(VIEWER, {**SHOWN, "--limit": VALUE}),
-    "activity log": Verb(VIEWER),
-    BRANCH: Verb(
+ACTIONS: Mapping[str, Action] = {
+    "environment list": Action(VIEWER, branch=False),
+    "environment info": Action(VIEWER),
+    "environment url": Action(VIEWER, {}),
+    "environment snapshot list": Action(VIEWER),
+    "activity list": Action(VIEWER, {**OUTPUT_OPTIONS, "--limit": VALUE}),
+    "activity log": Action(VIEWER),
+    BRANCH: Action(
         CONTRIBUTOR,
         form=Form(
             "branch",
@@ -67,12 +67,12 @@ VERBS: Mapping[str, Verb] = {
             ),
         ),
     ),
-    "environment activate": Verb(
+    "environment activate": Action(
         CONTRIBUTOR,
         from_parent=True,
         form=Form("activate", "Activate", "Recreate its containers with its parent's data.", Trait.INACTIVE),
     ),
-    MERGE: Verb(
+    MERGE: Action(
         CONTRIBUTOR,
         form=Form(
             "merge",
@@ -83,11 +83,11 @@ VERBS: Mapping[str, Verb] = {
             planned=True,
         ),
     ),
-    "environment redeploy": Verb(
+    "environment redeploy": Action(
         CONTRIBUTOR,
         form=Form("redeploy", "Redeploy", "Run its hooks again with the current variables.", Trait.ACTIVE),
     ),
-    "environment sync": Verb(
+    "environment sync": Action(
         CONTRIBUTOR,
         added=_YES,
         from_parent=True,
@@ -100,7 +100,7 @@ VERBS: Mapping[str, Verb] = {
             typed=True,
         ),
     ),
-    "environment snapshot create": Verb(
+    "environment snapshot create": Action(
         CONTRIBUTOR,
         form=Form(
             "snapshot",
@@ -115,7 +115,7 @@ VERBS: Mapping[str, Verb] = {
             "snapshots",
         ),
     ),
-    "environment snapshot restore": Verb(
+    "environment snapshot restore": Action(
         CONTRIBUTOR,
         added=_YES,
         form=Form(
@@ -128,23 +128,23 @@ VERBS: Mapping[str, Verb] = {
             typed=True,
         ),
     ),
-    "environment sleep": Verb(
+    "environment sleep": Action(
         CONTRIBUTOR, {}, form=Form("sleep", "Pause", "Stop its containers until the next request.", Trait.AWAKE)
     ),
-    "environment wake": Verb(CONTRIBUTOR, form=Form("wake", "Resume", "Start its containers.", Trait.ASLEEP)),
-    "ssh": Verb(CONTRIBUTOR, {}, rest=True),
-    "logs": Verb(CONTRIBUTOR, _LINES),
-    "relationships": Verb(CONTRIBUTOR),
-    "db sql": Verb(CONTRIBUTOR, _RELATIONSHIP, rest=True),
-    "db dump": Verb(CONTRIBUTOR, _RELATIONSHIP, added=("--file", "-")),
-    "mount list": Verb(CONTRIBUTOR),
-    "cron list": Verb(CONTRIBUTOR),
-    "cron run": Verb(CONTRIBUTOR),
-    "variable list": Verb(CONTRIBUTOR),
-    "variable get": Verb(CONTRIBUTOR),
-    "variable set": Verb(
+    "environment wake": Action(CONTRIBUTOR, form=Form("wake", "Resume", "Start its containers.", Trait.ASLEEP)),
+    "ssh": Action(CONTRIBUTOR, {}, rest=True),
+    "logs": Action(CONTRIBUTOR, _LOG_OPTIONS),
+    "relationships": Action(CONTRIBUTOR),
+    "db sql": Action(CONTRIBUTOR, _RELATIONSHIP, rest=True),
+    "db dump": Action(CONTRIBUTOR, _RELATIONSHIP, added=("--file", "-")),
+    "mount list": Action(CONTRIBUTOR),
+    "cron list": Action(CONTRIBUTOR),
+    "cron run": Action(CONTRIBUTOR),
+    "variable list": Action(CONTRIBUTOR),
+    "variable get": Action(CONTRIBUTOR),
+    "variable set": Action(
         ADMIN,
-        {**SHOWN, "--sensitive": FLAG},
+        {**OUTPUT_OPTIONS, "--sensitive": FLAG},
         form=Form(
             "set-variable",
             "Set a variable",
@@ -160,7 +160,7 @@ VERBS: Mapping[str, Verb] = {
             "variables",
         ),
     ),
-    "variable delete": Verb(
+    "variable delete": Action(
         ADMIN,
         form=Form(
             "delete-variable",
@@ -171,13 +171,13 @@ VERBS: Mapping[str, Verb] = {
             "variables",
         ),
     ),
-    "environment deactivate": Verb(
+    "environment deactivate": Action(
         ADMIN,
         {},
         added=_YES,
         form=Form("deactivate", "Deactivate", "Remove its containers with all their data.", Trait.ACTIVE, typed=True),
     ),
-    "environment delete": Verb(
+    "environment delete": Action(
         ADMIN,
         {},
         added=_YES,
@@ -185,11 +185,11 @@ VERBS: Mapping[str, Verb] = {
             "delete", "Delete", "Remove it with all its data. The branch stays in Git.", Trait.BRANCH, typed=True
         ),
     ),
-    "redeploy": _of_cluster(
+    "redeploy": _cluster_action(
         CONTRIBUTOR,
         Form("redeploy", "Redeploy", "Deploy the active release again.", Trait.CLUSTER, planned=True),
     ),
-    ROLLBACK: _of_cluster(
+    ROLLBACK: _cluster_action(
         CONTRIBUTOR,
         Form(
             "rollback",
@@ -200,7 +200,7 @@ VERBS: Mapping[str, Verb] = {
             planned=True,
         ),
     ),
-    "profile": _of_cluster(
+    "profile": _cluster_action(
         CONTRIBUTOR,
         Form(
             "profile",
@@ -212,7 +212,7 @@ VERBS: Mapping[str, Verb] = {
         ),
         added=(),
     ),
-    "backup create": _of_cluster(
+    "backup create": _cluster_action(
         ADMIN,
         Form(
             "backup",
@@ -224,7 +224,7 @@ VERBS: Mapping[str, Verb] = {
         ),
         added=(),
     ),
-    "backup verify": _of_cluster(
+    "backup verify": _cluster_action(
         ADMIN,
         Form(
             "verify",
@@ -235,27 +235,27 @@ VERBS: Mapping[str, Verb] = {
         ),
         added=(),
     ),
-    "restore": _of_cluster(
+    "restore": _cluster_action(
         OPERATOR,
         Form(
             "restore",
             "Restore",
             "Restore a database, shared files or everything from a backup.",
             Trait.BACKUPS,
-            _RESTORED,
+            _RESTORE_ARGUMENTS,
             "backups",
             planned=True,
             typed=True,
         ),
     ),
-    "upscale": _rotation(
+    "upscale": _rollout_action(
         "upscale",
         "Upscale",
         "Resize the nodes one at a time.",
         Trait.MACHINES,
         Argument("size", "Size", "Total CPUs of the three nodes.", "--size", choices=tuple(SIZES)),
     ),
-    "restart": _of_cluster(
+    "restart": _cluster_action(
         OPERATOR,
         Form(
             "restart",
@@ -268,11 +268,15 @@ VERBS: Mapping[str, Verb] = {
         ),
         added=("--all", *_YES),
     ),
-    "patch": _rotation("patch", "Patch", "Upgrade packages, one node at a time.", Trait.MACHINES, _NODE),
-    "rotation resume": _rotation("resume", "Resume", "Continue the unfinished rollout.", Trait.UNFINISHED),
-    "rotation abort": _rotation("abort", "Abort", "End the unfinished rollout at a safe point.", Trait.UNFINISHED),
-    "rotation rollback": _rotation("take-back", "Roll back resize", "Undo the unfinished resize.", Trait.UNFINISHED),
-    RECOVER: _of_cluster(
+    "patch": _rollout_action("patch", "Patch", "Upgrade packages, one node at a time.", Trait.MACHINES, _NODE),
+    "rotation resume": _rollout_action("resume", "Resume", "Continue the unfinished rollout.", Trait.UNFINISHED),
+    "rotation abort": _rollout_action(
+        "abort", "Abort", "End the unfinished rollout at a safe point.", Trait.UNFINISHED
+    ),
+    "rotation rollback": _rollout_action(
+        "take-back", "Roll back resize", "Undo the unfinished resize.", Trait.UNFINISHED
+    ),
+    RECOVER: _cluster_action(
         OPERATOR,
         Form(
             "recover",
@@ -287,4 +291,4 @@ VERBS: Mapping[str, Verb] = {
 }
 """Actions by command name."""
 
-FORMS: Mapping[str, Form] = {name: verb.form for name, verb in VERBS.items() if verb.form}
+FORMS: Mapping[str, Form] = {name: verb.form for name, verb in ACTIONS.items() if verb.form}

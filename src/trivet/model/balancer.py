@@ -18,7 +18,7 @@ INTERVAL = "trivet_balancer_check_interval_seconds"
 FAILURES = "trivet_balancer_check_failures"
 TIMEOUT = "trivet_balancer_check_timeout_seconds"
 VARIABLES = (ADDRESSES, NETWORKS, INTERVAL, FAILURES, TIMEOUT)
-LONGEST_NOTICE_SECONDS = 600
+MAX_DETECTION_SECONDS = 600
 """A drain expires, so the balancer must stop using the node well before then."""
 
 
@@ -54,14 +54,14 @@ class Checks:
         """Read the settings from inventory variables. Raise an InputError if they are invalid or too slow."""
         defaults = cls()
         checks = cls(
-            _number(variables, INTERVAL, defaults.interval_seconds, where),
-            _number(variables, FAILURES, defaults.failures, where),
-            _number(variables, TIMEOUT, defaults.timeout_seconds, where),
+            _positive_integer(variables, INTERVAL, defaults.interval_seconds, where),
+            _positive_integer(variables, FAILURES, defaults.failures, where),
+            _positive_integer(variables, TIMEOUT, defaults.timeout_seconds, where),
         )
-        if checks.notice_seconds > LONGEST_NOTICE_SECONDS:
+        if checks.notice_seconds > MAX_DETECTION_SECONDS:
             raise InputError(
                 f"{where}: {INTERVAL} times {FAILURES}, plus {TIMEOUT}, is {checks.notice_seconds} s; "
-                f"a balancer must detect a failed node within {LONGEST_NOTICE_SECONDS} s",
+                f"a balancer must detect a failed node within {MAX_DETECTION_SECONDS} s",
                 "shorten the balancer's health check interval, and set these variables to match",
             )
         return checks
@@ -83,21 +83,23 @@ class Balancer:
     @classmethod
     def from_variables(cls, variables: Mapping[str, Any], where: str) -> Balancer:
         """Read the balancer from inventory variables. Raise an InputError for a missing or malformed value."""
-        addresses = _words(variables, ADDRESSES, "the addresses that customers connect to", "203.0.113.10", where)
+        addresses = _string_list(variables, ADDRESSES, "the addresses that customers connect to", "203.0.113.10", where)
         for address in addresses:
             if not is_ipv4(address):
                 raise InputError(f"{where}: {ADDRESSES} has {address!r}, which is not an IPv4 address")
-        networks = _words(variables, NETWORKS, "the networks that the balancer connects from", "10.0.0.5/32", where)
+        networks = _string_list(
+            variables, NETWORKS, "the networks that the balancer connects from", "10.0.0.5/32", where
+        )
         for network in networks:
             _check_network(network, where)
         return cls(addresses, networks, Checks.from_variables(variables, where))
 
 
-def _words(variables: Mapping[str, Any], key: str, what: str, example: str, where: str) -> tuple[str, ...]:
+def _string_list(variables: Mapping[str, Any], key: str, description: str, example: str, where: str) -> tuple[str, ...]:
     value = variables.get(key)
     if not isinstance(value, list) or not value:
         state = "is not set" if value is None else f"is {value!r}"
-        raise InputError(f"{where}: {key} {state}; with {MODE.name} {BALANCER} it must list {what}: [{example}]")
+        raise InputError(f"{where}: {key} {state}; with {MODE.name} {BALANCER} it must list {description}: [{example}]")
     items = tuple(map(str, value))
     if len(set(items)) != len(items):
         raise InputError(f"{where}: {key} contains a duplicate")
@@ -118,7 +120,7 @@ def _check_network(text: str, where: str) -> None:
         )
 
 
-def _number(variables: Mapping[str, Any], key: str, default: int, where: str) -> int:
+def _positive_integer(variables: Mapping[str, Any], key: str, default: int, where: str) -> int:
     value = variables.get(key, default)
     if isinstance(value, str) and value.isdecimal():
         value = int(value)

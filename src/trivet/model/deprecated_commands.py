@@ -7,6 +7,8 @@ DEPRECATED_COMMANDS = {
     "build": "release build",
     "chaos": "test chaos",
     "clean": "lock clean",
+    "environment sleep": "environment pause",
+    "environment wake": "environment resume",
     "errors": "debug errors",
     "events": "activity events",
     "exclusive": "lock run",

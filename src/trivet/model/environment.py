@@ -21,9 +21,9 @@ from trivet.model.projects import VARIABLE as PROJECTS
 from trivet.model.projects import projects_of
 from trivet.model.size import size_named
 from trivet.node.specs import backup
-from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.gateway import ARP, BALANCER, MODE, PLANNED_MODES
-from trivet.node.specs.registry import lasting, settings_of, terms_of, terms_on
+from trivet.node.specs.registry import immutable_settings, settings_of, terms_of, terms_on
+from trivet.node.specs.service_spec import SettingValues
 from trivet.user_input import host, is_host, is_ipv4
 
 SERVICE_GROUP = "trivet_nodes"
@@ -197,21 +197,23 @@ class Environment:
                 f"{where}: group {SERVICE_GROUP} has {len(names)} nodes; it must have 1 or 3, "
                 "because two lose quorum if one fails, and four tolerate no more failures than three"
             )
-        nodes = tuple(sorted((_node(name, host_variables[name], where) for name in names), key=lambda n: n.node_id))
+        nodes = tuple(
+            sorted((_parse_node(name, host_variables[name], where) for name in names), key=lambda n: n.node_id)
+        )
         web_nodes = _web_nodes(listing, host_variables, where)
-        _check_nodes(nodes, where)
+        _check_node_ids(nodes, where)
         _check_machines(nodes + web_nodes, where)
         _check_grid(listing, host_variables, nodes + web_nodes, where)
         variables = host_variables[nodes[0].name]
         projects_of(variables.get(PROJECTS), where)
         balancer = _balancer(variables, nodes + web_nodes, where)
         gateways = () if balancer else _gateways(variables, nodes, nodes + web_nodes, where)
-        size = str(_required(variables, "trivet_size", where))
+        size = str(_required_variable(variables, "trivet_size", where))
         size_named(size)
-        terms = _terms(nodes + web_nodes, where)
+        terms = _service_settings(nodes + web_nodes, where)
         _check_sources(nodes + web_nodes, inventory)
         return cls(
-            name=str(_required(variables, "trivet_environment", where)),
+            name=str(_required_variable(variables, "trivet_environment", where)),
             inventory=inventory,
             nodes=nodes,
             gateways=gateways,
@@ -227,7 +229,7 @@ class Environment:
         )
 
 
-def _terms(machines: tuple[Node, ...], where: str) -> SettingValues:
+def _service_settings(machines: tuple[Node, ...], where: str) -> SettingValues:
     """Return the service settings, which must match on all nodes: each uses its own to reach the others."""
     per_node = []
     for node in machines:
@@ -235,9 +237,9 @@ def _terms(machines: tuple[Node, ...], where: str) -> SettingValues:
             per_node.append(terms_of(node.variables))
         except ValueError as error:
             raise InputError(f"{where}: {node.name}: {error}") from error
-    expected = lasting(settings_of(per_node[0]))
+    expected = immutable_settings(settings_of(per_node[0]))
     for node, terms in zip(machines, per_node, strict=True):
-        for name, value in lasting(settings_of(terms)).items():
+        for name, value in immutable_settings(settings_of(terms)).items():
             if value != expected[name]:
                 raise InputError(
                     f"{where}: {name} is {value!r} for {node.name} and {expected[name]!r} for {machines[0].name}; "
@@ -267,16 +269,16 @@ def _hosts_of(listing: Mapping[str, Any], group: str) -> list[str]:
     return hosts
 
 
-def _required(variables: Mapping[str, Any], key: str, where: str) -> Any:
+def _required_variable(variables: Mapping[str, Any], key: str, where: str) -> Any:
     if variables.get(key) in (None, ""):
         raise InputError(f"{where}: {key} is not set")
     return variables[key]
 
 
 def _domains(variables: Mapping[str, Any], where: str) -> tuple[str, ...]:
-    value = _required(variables, "trivet_domains", where)
+    value = _required_variable(variables, "trivet_domains", where)
     if not isinstance(value, list) or not value:
-        hint = _as_list(value)
+        hint = _list_hint(value)
         raise InputError(
             f"{where}: trivet_domains is {value!r}; it must be a list of host names, the main one first{hint}"
         )
@@ -289,12 +291,12 @@ def _domains(variables: Mapping[str, Any], where: str) -> tuple[str, ...]:
     return domains
 
 
-def _as_list(value: Any) -> str:
+def _list_hint(value: Any) -> str:
     """Return a hint that shows a string as the list that was probably intended."""
     return f": [{', '.join(value.replace(',', ' ').split())}]" if isinstance(value, str) and value.strip() else ""
 
 
-def _address(text: Any, key: str, where: str) -> str:
+def _parse_address(text: Any, key: str, where: str) -> str:
     given = str(text).strip()
     try:
         return str(ipaddress.IPv4Address(given))
@@ -304,7 +306,7 @@ def _address(text: Any, key: str, where: str) -> str:
         raise InputError(f"{where}: {key} is {text!r}, which is not an IPv4 address{hint}") from error
 
 
-def _node(name: str, variables: Mapping[str, Any], where: str) -> Node:
+def _parse_node(name: str, variables: Mapping[str, Any], where: str) -> Node:
     raw = variables.get("trivet_address")
     if raw in (None, "") or "{{" in str(raw):
         raw = variables.get("ansible_host")
@@ -320,14 +322,16 @@ def _node(name: str, variables: Mapping[str, Any], where: str) -> Node:
         raise InputError(
             f"{where}: trivet_node_id of {name} is {node_id!r}; it must be 1, 2 or 3, or from 11 for a web node{hint}"
         )
-    return Node(name, node_id, _address(raw, f"the address of {name}", where), variables)
+    return Node(name, node_id, _parse_address(raw, f"the address of {name}", where), variables)
 
 
 def _web_nodes(listing: Mapping[str, Any], host_variables: Mapping[str, Any], where: str) -> tuple[Node, ...]:
     out_of_service = {name for group in GROUPS_OUT_OF_SERVICE for name in _hosts_of(listing, group)}
     # Some inventories list a host both in its state's group and in the parent group.
     names = dict.fromkeys(_hosts_of(listing, WEB_GROUP))
-    nodes = [replace(_node(name, host_variables[name], where), in_service=name not in out_of_service) for name in names]
+    nodes = [
+        replace(_parse_node(name, host_variables[name], where), in_service=name not in out_of_service) for name in names
+    ]
     for node in nodes:
         if node.node_id < FIRST_WEB_NODE_ID:
             raise InputError(
@@ -374,7 +378,7 @@ def _grid_address(name: str, variables: Mapping[str, Any], machines: int, where:
     raw = variables.get("trivet_address")
     if raw in (None, "") or "{{" in str(raw):
         raw = variables.get("ansible_host", name)
-    return _address(raw, f"trivet_address of {name}", where) if machines > 1 else str(raw)
+    return _parse_address(raw, f"trivet_address of {name}", where) if machines > 1 else str(raw)
 
 
 def _grid(listing: Mapping[str, Any], host_variables: Mapping[str, Any]) -> Node | None:
@@ -402,13 +406,13 @@ def _edges(listing: Mapping[str, Any], host_variables: Mapping[str, Any], where:
     return edges
 
 
-def _check_nodes(nodes: tuple[Node, ...], where: str) -> None:
+def _check_node_ids(nodes: tuple[Node, ...], where: str) -> None:
     if [node.node_id for node in nodes] != list(range(1, len(nodes) + 1)):
         ids = ", ".join(f"{node.name}={node.node_id}" for node in nodes)
         raise InputError(f"{where}: trivet_node_id must number the nodes consecutively from 1; found {ids}")
 
 
-def _mode(variables: Mapping[str, Any], where: str) -> str:
+def _gateway_mode(variables: Mapping[str, Any], where: str) -> str:
     given = variables.get(MODE.name, MODE.default)
     if given in PLANNED_MODES:
         raise InputError(
@@ -423,7 +427,7 @@ def _mode(variables: Mapping[str, Any], where: str) -> str:
 
 def _balancer(variables: Mapping[str, Any], machines: tuple[Node, ...], where: str) -> Balancer | None:
     """Return the load balancer, if any. Reject addresses of the other gateway mode, which nothing would serve."""
-    if _mode(variables, where) == ARP:
+    if _gateway_mode(variables, where) == ARP:
         if variables.get(BALANCER_ADDRESSES, []) != []:
             raise InputError(
                 f"{where}: {BALANCER_ADDRESSES} is set, but {MODE.name} is {ARP}, which uses no balancer",
@@ -445,13 +449,13 @@ def _balancer(variables: Mapping[str, Any], machines: tuple[Node, ...], where: s
 def _gateways(
     variables: Mapping[str, Any], nodes: tuple[Node, ...], machines: tuple[Node, ...], where: str
 ) -> tuple[str, ...]:
-    raw = _required(variables, "trivet_gateway_addresses", where)
+    raw = _required_variable(variables, "trivet_gateway_addresses", where)
     if not isinstance(raw, list) or len(raw) != len(nodes):
-        hint = f"; write a list{_as_list(raw)}" if isinstance(raw, str) else ""
+        hint = f"; write a list{_list_hint(raw)}" if isinstance(raw, str) else ""
         raise InputError(
             f"{where}: trivet_gateway_addresses needs one address for each of the {len(nodes)} nodes{hint}"
         )
-    gateways = tuple(_address(item, "trivet_gateway_addresses", where) for item in raw)
+    gateways = tuple(_parse_address(item, "trivet_gateway_addresses", where) for item in raw)
     if len(set(gateways)) != len(gateways):
         raise InputError(f"{where}: trivet_gateway_addresses contains a duplicate")
     for node in machines:

@@ -33,26 +33,27 @@ class Machines:
         """The identifiers of all machines; :data:`FIRST` for the first one."""
         return (FIRST, *self.others)
 
-    def called(self, member: str) -> str:
+    def display_name(self, member: str) -> str:
         """Return the inventory name for a machine identifier."""
         return member or self.name
 
-    def named(self, name: str) -> str:
+    def resolve_name(self, name: str) -> str:
         """Return the identifier for an inventory name, or raise an InputError."""
         if name == self.name:
             return FIRST
         if name not in self.others:
             raise InputError(
-                f"the grid has no machine {name}; it has {', '.join(map(self.called, self.all))}", "trivet grid list"
+                f"the grid has no machine {name}; it has {', '.join(map(self.display_name, self.all))}",
+                "trivet grid list",
             )
         return name
 
 
-ALONE = Machines()
+SINGLE_MACHINE = Machines()
 
 
 @dataclass(frozen=True, slots=True)
-class Seen:
+class MachineState:
     """The current state of a grid machine.
 
     Attributes:
@@ -68,11 +69,11 @@ class Seen:
     evacuated: bool = False
 
     @property
-    def answers(self) -> bool:
+    def is_reachable(self) -> bool:
         return self.memory_mib > 0
 
 
-def place(seen: Sequence[Seen], needed_mib: int, beside: str | None = None) -> str:
+def choose_machine(machines: Sequence[MachineState], needed_mib: int, source_machine: str | None = None) -> str:
     """Choose the machine for a new environment.
 
     A copy stays on its source's machine if that has enough free memory, because it is copy-on-write there. Otherwise
@@ -81,10 +82,10 @@ def place(seen: Sequence[Seen], needed_mib: int, beside: str | None = None) -> s
     Args:
         source_machine: The machine of the environment that is copied.
     """
-    available = [item for item in seen if item.answers and not item.evacuated]
+    available = [item for item in machines if item.is_reachable and not item.evacuated]
     if not available:
         raise InputError("no grid machine is available for a new environment", "trivet grid list")
-    preferred = next((item for item in available if item.member == beside), None)
+    preferred = next((item for item in available if item.member == source_machine), None)
     if preferred is not None and preferred.free_mib >= needed_mib:
         return preferred.member
     return max(available, key=lambda item: item.free_mib).member

@@ -17,14 +17,14 @@ from trivet.model.signing_key import SigningKey, read_keys
 from trivet.node.specs import debian
 from trivet.node.specs.database import SERIES
 from trivet.node.specs.host import DEBIAN_RELEASE, KEY_EXPIRY_COMMENT, KEY_WARNING_DAYS, SOURCES_DIRECTORY
-from trivet.paths import cache_directory, made
+from trivet.paths import cache_directory, ensure_directory
 
 PHP_SOURCE, DATABASE_SOURCE = "php_source", "database_source"
 SETTINGS = (PHP_SOURCE, DATABASE_SOURCE)
 PHP_VERSIONS = ("8.1", "8.2", "8.3", "8.4", "8.5")
 """The versions that a release can run on."""
 DOWNLOAD_SECONDS = 30
-LARGEST_KEY_BYTES = 2**20
+MAX_KEY_BYTES = 2**20
 
 
 @dataclass(frozen=True)
@@ -201,14 +201,14 @@ class PackageSource:
 
         try:
             with urllib.request.urlopen(self.key_url, timeout=DOWNLOAD_SECONDS) as response:
-                content = response.read(LARGEST_KEY_BYTES)
+                content = response.read(MAX_KEY_BYTES)
         except (OSError, http.client.HTTPException) as error:
             raise InputError(
                 f"{self.setting}: cannot download the key {self.key_url}: {error}",
                 f"download it on another machine, and save it as {self.key}",
             ) from error
         keys = self._pinned(content, self.key_url)
-        staged = made(self.key.parent) / f"{self.key.name}.{os.getpid()}"
+        staged = ensure_directory(self.key.parent) / f"{self.key.name}.{os.getpid()}"
         staged.write_bytes(content)
         staged.replace(self.key)
         return keys
@@ -221,7 +221,7 @@ def _expiry(keys: list[SigningKey]) -> datetime | None:
 
 def php_source(variables: Mapping[str, Any], inventory: Path) -> PackageSource | None:
     """Parse ``php_source`` from an inventory's variables. Return None if it is not set."""
-    return _source(PHP_SOURCE, variables, inventory, "")
+    return _parse_source(PHP_SOURCE, variables, inventory, "")
 
 
 def database_source(variables: Mapping[str, Any], inventory: Path) -> PackageSource | None:
@@ -235,7 +235,7 @@ def database_source(variables: Mapping[str, Any], inventory: Path) -> PackageSou
         series = SERIES.read(variables.get(SERIES.name, SERIES.default))
     except ValueError as error:
         raise InputError(f"{inventory}: {error}") from error
-    return _source(DATABASE_SOURCE, variables, inventory, series)
+    return _parse_source(DATABASE_SOURCE, variables, inventory, series)
 
 
 def configured_sources(variables: Mapping[str, Any], inventory: Path) -> tuple[PackageSource, ...]:
@@ -325,7 +325,7 @@ FIELDS = {
 """Pattern and description of each text field of a source."""
 
 
-def _source(setting: str, variables: Mapping[str, Any], inventory: Path, series: str) -> PackageSource | None:
+def _parse_source(setting: str, variables: Mapping[str, Any], inventory: Path, series: str) -> PackageSource | None:
     value, preset = variables.get(setting), PRESETS[setting]
     if not value:
         return None
@@ -354,10 +354,10 @@ def _source(setting: str, variables: Mapping[str, Any], inventory: Path, series:
         fingerprint=fields["fingerprint"].replace(" ", "").upper(),
         series=series,
     )
-    return replace(source, versions=_versions(fields["versions"], where)) if "versions" in fields else source
+    return replace(source, versions=_parse_versions(fields["versions"], where)) if "versions" in fields else source
 
 
-def _versions(value: Any, where: str) -> tuple[str, ...]:
+def _parse_versions(value: Any, where: str) -> tuple[str, ...]:
     if not (isinstance(value, list) and value and all(str(version) in PHP_VERSIONS for version in value)):
         raise InputError(f"{where}.versions is {value!r}; it must be a list of versions from {', '.join(PHP_VERSIONS)}")
     return tuple(sorted(set(map(str, value))))

@@ -9,12 +9,12 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.model.roles import Roles, roles_of
+from trivet.model.roles import Roles, parse_roles
 
 VARIABLE = "trivet_projects"
 KEYS = ("branches", "keys", "roles", "integration", "origin")
 _PROJECT = re.compile(r"[a-z][a-z0-9-]{0,38}")
-_PUSHER = re.compile(r"[a-z0-9][a-z0-9._-]{0,63}")
+_USER_NAME = re.compile(r"[a-z0-9][a-z0-9._-]{0,63}")
 # A subset of git-check-ref-format(1) that never needs quoting.
 _BRANCH = re.compile(r"(?!.*(?:\.\.|//|\.lock(?:/|$)|/\.|\.$|/$))[A-Za-z0-9][A-Za-z0-9._/-]{0,199}")
 _ENVIRONMENT = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,63}")
@@ -57,12 +57,14 @@ def projects_of(value: Any, where: str) -> dict[str, GitProject]:
         return {}
     if not isinstance(value, Mapping):
         raise InputError(f"{where}: {VARIABLE} must be a dictionary of projects by name")
-    projects = {str(name): _project(str(name), item, f"{where}: {VARIABLE}.{name}") for name, item in value.items()}
-    _check_keys(projects, f"{where}: {VARIABLE}")
+    projects = {
+        str(name): _parse_project(str(name), item, f"{where}: {VARIABLE}.{name}") for name, item in value.items()
+    }
+    _check_unique(projects, f"{where}: {VARIABLE}")
     return projects
 
 
-def _project(name: str, value: Any, where: str) -> GitProject:
+def _parse_project(name: str, value: Any, where: str) -> GitProject:
     if not _PROJECT.fullmatch(name):
         raise InputError(
             f"{where}: a project name must start with a letter and contain only lower-case letters, digits and dashes"
@@ -86,15 +88,15 @@ def _project(name: str, value: Any, where: str) -> GitProject:
             raise InputError(f"{where}.branches: two branches deploy to {environment}, and would overwrite each other")
     if not isinstance(keys, list):
         raise InputError(f"{where}.keys must be a list of {{name, key}}")
-    checked = tuple(_key(item, f"{where}.keys") for item in keys)
-    roles = roles_of(value.get("roles", {}), (name for name, _key in checked), f"{where}.roles")
+    checked = tuple(_parse_key(item, f"{where}.keys") for item in keys)
+    roles = parse_roles(value.get("roles", {}), (name for name, _key in checked), f"{where}.roles")
     origin = str(value.get("origin") or "")
     if origin and not _ORIGIN.fullmatch(origin):
         raise InputError(f"{where}.origin is {origin!r}; it must be a Git URL such as git@github.com:me/shop.git")
     return GitProject({str(k): str(v) for k, v in branches.items()}, checked, integration, roles, origin)
 
 
-def _wrong_key(key: str) -> str:
+def _key_problem(key: str) -> str:
     if "{{" in key:
         return "is a template, which is not rendered here; use the literal key"
     if key.startswith(("---- BEGIN SSH2", "PuTTY")):
@@ -104,20 +106,20 @@ def _wrong_key(key: str) -> str:
     return "is not a public SSH key, such as `ssh-ed25519 AAAA…`"
 
 
-def _key(item: Any, where: str) -> tuple[str, str]:
+def _parse_key(item: Any, where: str) -> tuple[str, str]:
     if not isinstance(item, Mapping) or set(item) != {"name", "key"}:
         raise InputError(f"{where} must be a list of {{name, key}}")
     name, key = str(item["name"]), str(item["key"]).strip()
-    if not _PUSHER.fullmatch(name):
+    if not _USER_NAME.fullmatch(name):
         raise InputError(f"{where}: {name!r} is not a valid user name: use lower-case letters, digits and . _ -")
     if "\n" not in key:
         key = " ".join(key.split())
     if not _KEY.fullmatch(key):
-        raise InputError(f"{where}: the key of {name} {_wrong_key(key)}")
+        raise InputError(f"{where}: the key of {name} {_key_problem(key)}")
     return name, " ".join(key.split()[:2])
 
 
-def _check_keys(projects: Mapping[str, GitProject], where: str) -> None:
+def _check_unique(projects: Mapping[str, GitProject], where: str) -> None:
     """Check that each key belongs to one user, since it identifies them, and each environment to one project."""
     owners: dict[str, str] = {}
     for project in projects.values():

@@ -16,9 +16,9 @@ EVERY_BRANCH = "*"
 Roles = Mapping[str, Mapping[str, str]]
 """Roles by user, then by branch. ``*`` matches every other branch."""
 
-PERSON_VARIABLE = "TRIVET_PUSHER"
+USER_VARIABLE = "TRIVET_PUSHER"
 """Passes the acting user's name from the client's connection to the Git hook."""
-_MARK = "administrator:"
+_ADMINISTRATOR_PREFIX = "administrator:"
 
 
 class Administrator(str):
@@ -30,32 +30,32 @@ class Administrator(str):
     __slots__ = ()
 
 
-def to_variable(who: str) -> str:
+def encode_user(user: str) -> str:
     """Encode a user for another local process. Reject an ordinary name that would decode as an administrator."""
-    if isinstance(who, Administrator):
-        return f"{_MARK}{who}"
-    if who.startswith(_MARK):
-        raise InputError(f"{who!r} is not a valid user name")
-    return who
+    if isinstance(user, Administrator):
+        return f"{_ADMINISTRATOR_PREFIX}{user}"
+    if user.startswith(_ADMINISTRATOR_PREFIX):
+        raise InputError(f"{user!r} is not a valid user name")
+    return user
 
 
-def from_variable(text: str) -> str:
+def decode_user(text: str) -> str:
     """Decode the result of :func:`encode_user`."""
-    return Administrator(text.removeprefix(_MARK)) if text.startswith(_MARK) else text
+    return Administrator(text.removeprefix(_ADMINISTRATOR_PREFIX)) if text.startswith(_ADMINISTRATOR_PREFIX) else text
 
 
-def role_of(roles: Roles, person: str, branch: str) -> str:
+def role_of(roles: Roles, user: str, branch: str) -> str:
     """Return a user's role on a branch. The default is contributor."""
-    by_branch = roles.get(person, {})
+    by_branch = roles.get(user, {})
     return by_branch.get(branch) or by_branch.get(EVERY_BRANCH) or CONTRIBUTOR
 
 
-def suffices(role: str, needed: str) -> bool:
+def includes_role(role: str, needed: str) -> bool:
     """Return whether ``role`` includes the rights of ``needed``."""
     return ROLES.index(role) >= ROLES.index(needed)
 
 
-def roles_of(value: Any, people: Iterable[str], where: str) -> dict[str, dict[str, str]]:
+def parse_roles(value: Any, users: Iterable[str], where: str) -> dict[str, dict[str, str]]:
     """Parse and validate a project's roles.
 
     Args:
@@ -65,7 +65,7 @@ def roles_of(value: Any, people: Iterable[str], where: str) -> dict[str, dict[st
     """
     if not isinstance(value, Mapping):
         raise InputError(f"{where} must map users to roles, such as {{anna: admin, ben: viewer}}")
-    known = set(people)
+    known = set(users)
     roles = {}
     for user, given in value.items():
         if user not in known:

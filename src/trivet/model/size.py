@@ -41,7 +41,7 @@ SMALLEST_NODE_MIB = 1536
 MEMORY_TOLERANCE = 0.15
 
 
-def is_of_size(cpus: int, memory_mib: int, size: Size) -> bool:
+def matches_size(cpus: int, memory_mib: int, size: Size) -> bool:
     """Return whether a machine's CPUs and memory match a size, allowing for reserved memory."""
     return cpus == size.cpus and abs(memory_mib - size.memory_mib) <= MEMORY_TOLERANCE * size.memory_mib
 

@@ -10,24 +10,24 @@ from trivet.branches.names import environment_id
 from trivet.errors import InputError, RemoteError
 from trivet.machines.ansible import load_environment
 from trivet.machines.remote import Nodes
-from trivet.operations.integration import here, inventory_of, is_branch, named
-from trivet.push.activity import activities, log_of, to_dict
+from trivet.operations.integration import inventory_of, is_branch, local_integration, resolve_branch
+from trivet.push.activity import activities, read_log, to_dict
 from trivet.push.settings import ACTIVITIES
 
-__all__ = ["listed", "log"]
+__all__ = ["list_activities", "log"]
 
-SECONDS = 60.0
+TIMEOUT_SECONDS = 60.0
 
 
-def listed(environment: str, limit: int) -> list[dict[str, Any]]:
+def list_activities(environment: str, limit: int) -> list[dict[str, Any]]:
     """Return the latest activities, newest first. On a controller, query the grid machine.
 
     Args:
         environment: ENV or PROJECT:BRANCH. On the grid machine, an empty string selects all environments.
     """
     if ACTIVITIES.is_dir():
-        return [to_dict(record) for record in activities(ACTIVITIES, _kept_as(environment))[:limit]]
-    records: list[dict[str, Any]] = json.loads(_asked(environment, "list", "--limit", str(limit), "--json"))[
+        return [to_dict(record) for record in activities(ACTIVITIES, _recorded_name(environment))[:limit]]
+    records: list[dict[str, Any]] = json.loads(_query_grid(environment, "list", "--limit", str(limit), "--json"))[
         "activities"
     ]
     return records
@@ -36,25 +36,25 @@ def listed(environment: str, limit: int) -> list[dict[str, Any]]:
 def log(environment: str, name: str = "") -> str:
     """Return the log of an activity; by default, of the environment's newest one."""
     if not ACTIVITIES.is_dir():
-        return _asked(environment, "log", *([name] if name else []))
-    known = [record.id for record in activities(ACTIVITIES, _kept_as(environment))]
+        return _query_grid(environment, "log", *([name] if name else []))
+    known = [record.id for record in activities(ACTIVITIES, _recorded_name(environment))]
     if not name and not known:
         raise InputError(f"{environment} has no activities yet")
     if name and name not in known:
         raise InputError(f"{environment} has no activity {name}", f"trivet activity list {environment}")
-    return log_of(ACTIVITIES, name or known[0])
+    return read_log(ACTIVITIES, name or known[0])
 
 
-def _kept_as(name: str) -> str:
+def _recorded_name(name: str) -> str:
     """Return the name under which an environment's activities are recorded, even if its branch was deleted."""
-    integration = here()
+    integration = local_integration()
     if not is_branch(integration, name):
         return name
-    project, branch = named(integration, name)
+    project, branch = resolve_branch(integration, name)
     return inventory_of(project, branch) or environment_id(project, branch)
 
 
-def _asked(name: str, verb: str, *words: str) -> str:
+def _query_grid(name: str, subcommand: str, *words: str) -> str:
     if not name:
         raise InputError(
             "specify an environment: activities are stored on its grid machine", "trivet activity list ENV"
@@ -65,7 +65,9 @@ def _asked(name: str, verb: str, *words: str) -> str:
         raise InputError(f"{environment.name} has no grid machine (group trivet_grid of {environment.inventory})")
     with Nodes(environment) as nodes:
         result = nodes.run(
-            environment.grid, ["trivet", "activity", verb, f"{environment.label}{colon}{branch}", *words], SECONDS
+            environment.grid,
+            ["trivet", "activity", subcommand, f"{environment.label}{colon}{branch}", *words],
+            TIMEOUT_SECONDS,
         )
     if result.code != 0:
         raise RemoteError(f"{environment.grid.name}: {result.error or result.output.strip()}")

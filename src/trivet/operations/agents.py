@@ -30,15 +30,15 @@ class AgentsResult:
 
 def pause(environment: Environment, owner: str, seconds: float) -> AgentsResult:
     """Pause repairs on all service nodes. The agents continue to check health and record events."""
-    return _order(environment, "pause", "--owner", owner, "--expires", str(seconds))
+    return _run_on_agents(environment, "pause", "--owner", owner, "--expires", str(seconds))
 
 
 def resume(environment: Environment, owner: str) -> AgentsResult:
     """Resume repairs on all service nodes."""
-    return _order(environment, "resume", "--owner", owner)
+    return _run_on_agents(environment, "resume", "--owner", owner)
 
 
-def _order(environment: Environment, *words: str) -> AgentsResult:
+def _run_on_agents(environment: Environment, *words: str) -> AgentsResult:
     result = AgentsResult({}, {})
     with Nodes(environment) as nodes:
         for node in environment.nodes:

@@ -12,13 +12,13 @@ from trivet.errors import InputError, RemoteError
 from trivet.machines.ansible import load_environment
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
-from trivet.node.agent.alerts import alert_of
-from trivet.node.agent.repair import News, Notice
+from trivet.node.agent.alerts import build_alert
+from trivet.node.agent.repair import IncidentEvent, Notice
 from trivet.node.common.symptom import Symptom
 from trivet.paths import machine_inventories_directory
 
-ANSWER_SECONDS = 60.0
-REPEATED_SECONDS = 120.0
+TEST_TIMEOUT_SECONDS = 60.0
+SEND_TIMEOUT_SECONDS = 120.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,13 +44,13 @@ def send_test_alert(environment: Environment) -> tuple[SentAlert, ...]:
 
     def send_from(node: Node) -> list[SentAlert]:
         try:
-            response = nodes.agent(node, "alert", "test", timeout=ANSWER_SECONDS)
+            response = nodes.agent(node, "alert", "test", timeout=TEST_TIMEOUT_SECONDS)
         except RemoteError as error:
             return [SentAlert(node.name, "", error.message)]
         return [SentAlert(node.name, item["receiver"], item["error"]) for item in response["sent"]]
 
     with Nodes(environment) as nodes:
-        alerts = tuple(item for items in nodes.at_once(send_from, environment.nodes) for item in items)
+        alerts = tuple(item for items in nodes.in_parallel(send_from, environment.nodes) for item in items)
     if not alerts:
         raise InputError(
             f"the nodes of {environment.label} have no alert receivers",
@@ -59,25 +59,25 @@ def send_test_alert(environment: Environment) -> tuple[SentAlert, ...]:
     return alerts
 
 
-def alert_of_grid(symptom: Symptom, *, resolved: bool) -> bool:
+def send_grid_alert(symptom: Symptom, *, resolved: bool) -> bool:
     """Send an alert about this grid machine through a node. Return whether a receiver accepted it.
 
     Only the nodes have the mail relay and the receiver programs. Environments are tried in name order until one
     delivers the alert.
     """
-    notice = Notice(News.RESOLVED if resolved else News.NOTICED, symptom, 0.0, 0, alert=True)
+    notice = Notice(IncidentEvent.RESOLVED if resolved else IncidentEvent.NOTICED, symptom, 0.0, 0, alert=True)
     for directory in sorted(machine_inventories_directory().glob("*")):
         with suppress(InputError):
             environment = load_environment(str(directory))
-            if _passed_on(environment, json.dumps(alert_of(environment.name, "grid", notice))):
+            if _send_through(environment, json.dumps(build_alert(environment.name, "grid", notice))):
                 return True
     return False
 
 
-def _passed_on(environment: Environment, alert: str) -> bool:
+def _send_through(environment: Environment, alert: str) -> bool:
     with Nodes(environment) as nodes:
         for node in environment.nodes:
             with suppress(RemoteError):
-                response = nodes.agent(node, "alert", "send", alert, timeout=REPEATED_SECONDS)
+                response = nodes.agent(node, "alert", "send", alert, timeout=SEND_TIMEOUT_SECONDS)
                 return any(not item["error"] for item in response["sent"])
     return False

@@ -10,13 +10,23 @@ import threading
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from trivet.machines.app_access.application import enter, login
+from trivet.machines.app_access.application import connect_to_application, login_command
 from trivet.machines.app_access.logs import log_names, read_log
 from trivet.machines.remote import NodeCommand
 from trivet.model import Environment
-from trivet.operations.integration import located
+from trivet.operations.integration import locate_environment
 
-__all__ = ["LogLine", "Logs", "enter", "follow_logs", "located", "log_names", "read_logs", "run", "shell"]
+__all__ = [
+    "LogLine",
+    "Logs",
+    "connect_to_application",
+    "follow_logs",
+    "locate_environment",
+    "log_names",
+    "read_logs",
+    "run",
+    "shell",
+]
 
 TIMESTAMP = re.compile(r"(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d)")
 """Matches the timestamps of nginx, systemd's journal and Magento."""
@@ -47,8 +57,8 @@ def shell(
 ) -> NodeCommand:
     """Return the local command that runs ``argv`` in the application, or as root on the machine."""
     if machine:
-        return login(environment, node, argv, terminal=terminal)
-    return enter(environment, node, application=application).shell(argv, terminal=terminal)
+        return login_command(environment, node, argv, terminal=terminal)
+    return connect_to_application(environment, node, application=application).shell(argv, terminal=terminal)
 
 
 def run(command: NodeCommand) -> subprocess.CompletedProcess[str]:
@@ -93,4 +103,4 @@ def follow_logs(
         with lock:
             on_line(LogLine(source, text))
 
-    return read_log(environment, name, node, lines, follow=follow, say=receive)
+    return read_log(environment, name, node, lines, follow=follow, on_line=receive)

@@ -6,19 +6,19 @@ from __future__ import annotations
 import time
 from dataclasses import replace
 
-from trivet.changes.run.events import Listener, Noted, unheard
+from trivet.changes.run.events import Listener, Noted, ignore_event
 from trivet.changes.run.lease import lease_holder
 from trivet.changes.run.runs import list_runs
 from trivet.changes.run.stop import StopRequest
 from trivet.changes.scaling import ScaleIn, ScaleOut
 from trivet.changes.scaling.plan import SCALE_OUT
-from trivet.changes.scaling.record import UNFINISHED_IN, UNFINISHED_OUT, Record
+from trivet.changes.scaling.record import UNFINISHED_IN, UNFINISHED_OUT, WebNodeRecord
 from trivet.errors import ChangeHalted
 from trivet.machines.ansible import load_environment
 from trivet.machines.providers import provider_for
 from trivet.machines.remote import Nodes
 from trivet.metrics.demand import Decision, Demand, Limits, decide, queries
-from trivet.metrics.read import Reader, need_metrics
+from trivet.metrics.read import Reader, require_metrics
 from trivet.model import Environment, Node
 from trivet.operations.load_test import reported
 
@@ -26,7 +26,7 @@ __all__ = ["Decision", "autoscale", "check_autoscale", "plan_autoscale"]
 
 RETRY_SECONDS = 600
 """The delay before another scale-out after a failed one."""
-RUNS = 10
+RECENT_RUNS = 10
 
 
 def check_autoscale(environment: Environment) -> Limits:
@@ -36,27 +36,27 @@ def check_autoscale(environment: Environment) -> Limits:
         InputError: The environment lacks limits, metrics, a provider or an inventory directory.
     """
     limits = Limits.of(environment.variables, environment.inventory)
-    need_metrics(environment)
+    require_metrics(environment)
     provider_for(environment)
-    Record(environment)
+    WebNodeRecord(environment)
     return limits
 
 
 def plan_autoscale(environment: Environment) -> Decision:
     """Decide how many web nodes the load needs. Changes nothing."""
-    limits, record, count = check_autoscale(environment), Record(environment), len(environment.web_nodes)
+    limits, record, count = check_autoscale(environment), WebNodeRecord(environment), len(environment.web_nodes)
     with Nodes(environment) as nodes:
         demand = Demand(**{name: round(value, 3) for name, value in Reader(nodes).highest(queries(limits)).items()})
         decision = decide(limits, demand, len(environment.nodes), count)
         if unfinished := record.of(*UNFINISHED_IN) or record.of(*UNFINISHED_OUT):
             names = ", ".join(host.name for host in unfinished)
             decision = Decision(count, count - len(unfinished), f"an earlier run left {names} unfinished", demand)
-        if decision.wanted != count and (blocker := _hindrance(nodes, record, decision)):
+        if decision.wanted != count and (blocker := _find_blocker(nodes, record, decision)):
             return replace(decision, wanted=count, reason=f"{decision.reason}; but {blocker}")
     return decision
 
 
-def _hindrance(nodes: Nodes, record: Record, decision: Decision) -> str:
+def _find_blocker(nodes: Nodes, record: WebNodeRecord, decision: Decision) -> str:
     if holder := lease_holder(nodes):
         return f"the lease is held: {holder}"
     if decision.wanted < decision.web_nodes:
@@ -67,14 +67,14 @@ def _hindrance(nodes: Nodes, record: Record, decision: Decision) -> str:
         return (
             "the next node to remove was added with --host: raise min, or scale in manually" if is_user_machine else ""
         )
-    last = next((run for run in list_runs(nodes, RUNS) if run.kind == SCALE_OUT), None)
+    last = next((run for run in list_runs(nodes, RECENT_RUNS) if run.kind == SCALE_OUT), None)
     if last and last.state != "done" and time.time() < (last.began or 0) + (last.seconds or 0) + RETRY_SECONDS:
         return f"the last scale-out did not complete, so the next one waits {RETRY_SECONDS // 60} minutes"
     return ""
 
 
 def autoscale(
-    environment: Environment, decision: Decision, *, listener: Listener = unheard, stop: StopRequest | None = None
+    environment: Environment, decision: Decision, *, listener: Listener = ignore_event, stop: StopRequest | None = None
 ) -> None:
     """Apply the decision of :func:`plan_autoscale`. If a scale-out fails, remove its machines."""
     difference = decision.wanted - decision.web_nodes
@@ -97,7 +97,7 @@ def autoscale(
                 raise
             reason = error.message.partition(" (the other nodes")[0]
             listener(Noted(f"removing the new machines: {reason}"))
-            _take_back(load_environment(str(environment.inventory)), plan.names, listener)
+            _remove_new_machines(load_environment(str(environment.inventory)), plan.names, listener)
             raise ChangeHalted(
                 f"the scale-out failed, and its machines were removed: {reason}",
                 f"trivet activity runs {environment.label}",
@@ -110,9 +110,9 @@ def _is_leased(environment: Environment) -> bool:
         return lease_holder(nodes) is not None
 
 
-def _take_back(environment: Environment, names: tuple[str, ...], listener: Listener) -> None:
+def _remove_new_machines(environment: Environment, names: tuple[str, ...], listener: Listener) -> None:
     """Remove the machines of a failed scale-out, which would otherwise be billed without anyone noticing."""
-    record = Record(environment)
+    record = WebNodeRecord(environment)
     for name in sorted(set(names) - {host.name for host in record.hosts}):
         provider_for(environment).delete(Node(name, 0, ""))
     if unfinished := record.of(*UNFINISHED_OUT):

@@ -14,7 +14,7 @@ from trivet.machines.ansible.secrets import write_vault
 from trivet.machines.ansible.yaml_writer import Literal
 from trivet.model import Environment
 from trivet.node.specs.backup import ENABLED
-from trivet.user_input import is_ipv4, trimmed
+from trivet.user_input import is_ipv4, trim_pasted
 
 SECRETS_FILE = Path("group_vars/all/backup_store.yml")
 """Relative to the inventory directory. The file is encrypted."""
@@ -43,7 +43,7 @@ class BackupStore:
         Raises:
             InputError: It is neither. The message omits the input, because a URL may contain a password.
         """
-        text = trimmed(text)
+        text = trim_pasted(text)
         if not text or _REMOTE.fullmatch(text):
             return cls(repository=text)
         host, _, private = (part.strip() for part in text.partition("="))

@@ -4,16 +4,16 @@
 from __future__ import annotations
 
 from trivet.changes.backup import backups
-from trivet.changes.backup.backups import Listing, create, forget, need_backups, stop
-from trivet.changes.backup.verify import prove, prove_next
+from trivet.changes.backup.backups import Listing, create, delete, require_backups, stop
+from trivet.changes.backup.verify import verify_backup, verify_next_backup
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
 
-__all__ = ["create", "forget", "listed", "prove", "prove_next", "stop"]
+__all__ = ["create", "delete", "list_backups", "stop", "verify_backup", "verify_next_backup"]
 
 
-def listed(environment: Environment) -> Listing:
+def list_backups(environment: Environment) -> Listing:
     """Return the backups in the repository, with running operations and problems."""
-    need_backups(environment)
+    require_backups(environment)
     with Nodes(environment) as nodes:
-        return backups.read_all(nodes)
+        return backups.list_backups(nodes)

@@ -9,21 +9,21 @@ from typing import Any
 from trivet.branches.state import BranchEnvironment
 from trivet.changes.deploy import Source
 from trivet.operations import integration
-from trivet.operations.integration import Say, acting, here
+from trivet.operations.integration import Log, local_integration, record_activity
 
 Json = dict[str, Any]
 
 
 def list_all(project: str) -> Json:
     """Return the environments of one or all projects, and the state files that cannot be read."""
-    grid = here()
-    environments = grid.registry.list(integration.project_of(grid, project) if project else "")
-    machines, lost, damaged = grid.settings.machines, grid.members.lost(environments), grid.registry.damaged()
+    grid = local_integration()
+    environments = grid.registry.list(integration.resolve_project(grid, project) if project else "")
+    machines, lost, damaged = grid.settings.machines, grid.members.unreachable(environments), grid.registry.damaged()
     return {
         "environments": [
             {
                 **item.to_dict(),
-                "machine": machines.called(item.member) if machines.others else "",
+                "machine": machines.display_name(item.member) if machines.others else "",
                 "lost": item.member in lost,
             }
             for item in environments
@@ -36,16 +36,16 @@ def list_all(project: str) -> Json:
 class LocalBranch:
     """A branch, as :func:`integration.resolve_branch` resolves it. Changes are recorded as activities."""
 
-    def __init__(self, name: str, project: str, log: Say) -> None:
-        self._grid, self._log = here(), log
-        self._project, self._name = self._key = integration.named(self._grid, name, project)
+    def __init__(self, name: str, project: str, log: Log) -> None:
+        self._grid, self._log = local_integration(), log
+        self._project, self._name = self._key = integration.resolve_branch(self._grid, name, project)
 
     def create(self, parent: str) -> Json:
         """Copy the parent's code and data, and create the branch in Git."""
-        with acting("branch", *self._key, self._log) as log:
-            integration.refuse_branch(*self._key)
+        with record_activity("branch", *self._key, self._log) as log:
+            integration.check_branch_name(*self._key)
             created = self._grid.branch(*self._key, parent, log)
-            integration.begin_branch(*self._key, parent, log)
+            integration.create_git_branch(*self._key, parent, log)
         return _summary(created)
 
     def push(self, source: str, application: str) -> Json:
@@ -55,7 +55,7 @@ class LocalBranch:
 
     def info(self) -> Json:
         """Return its state, address and containers."""
-        return integration.described(self._grid, *self._key)
+        return integration.describe_environment(self._grid, *self._key)
 
     def state(self) -> Json:
         """Return its stored state. Unlike :meth:`info`, this contacts no container."""
@@ -76,21 +76,25 @@ class LocalBranch:
     def merge(self, target: str) -> Json:
         """Merge it into the target, by default its parent."""
         target = target or self.parent()
-        return {"branch": self._name, "target": target, "commit": integration.merged(*self._key, target, self._log)}
+        return {
+            "branch": self._name,
+            "target": target,
+            "commit": integration.merge_branch(*self._key, target, self._log),
+        }
 
     def sync(self, *, code: bool, data: bool) -> Json:
         """Update it with the parent's code, data or both."""
         parent = self.parent()
         if code:
-            integration.merged(self._project, parent, self._name, self._log)
+            integration.merge_branch(self._project, parent, self._name, self._log)
         if data:
-            with acting("sync", *self._key, self._log) as log:
+            with record_activity("sync", *self._key, self._log) as log:
                 self._grid.synchronize(*self._key, log)
         return self.state()
 
     def create_snapshot(self, snapshot: str) -> Json:
         """Save all its data under a name."""
-        with acting("snapshot", *self._key, self._log) as log:
+        with record_activity("snapshot", *self._key, self._log) as log:
             seconds = self._grid.snapshot(*self._key, snapshot)
             log(f"created snapshot {snapshot} of {self._name}")
         return {"snapshot": snapshot, "still_seconds": round(seconds, 2)}
@@ -106,31 +110,31 @@ class LocalBranch:
 
     def pause(self) -> None:
         """Stop its containers."""
-        self._grid.sleeping.sleep(*self._key)
+        self._grid.idle_controller.pause(*self._key)
 
     def resume(self) -> Json:
         """Start its containers."""
-        return {"environments": [self._grid.sleeping.wake(*self._key).to_dict()]}
+        return {"environments": [self._grid.idle_controller.resume(*self._key).to_dict()]}
 
     def deactivate(self) -> None:
         """Remove its containers and data."""
-        with acting("deactivate", *self._key, self._log):
+        with record_activity("deactivate", *self._key, self._log):
             self._grid.deactivate(*self._key)
 
     def delete(self) -> None:
         """Remove the environment."""
         self.state()
-        with acting("delete", *self._key, self._log):
+        with record_activity("delete", *self._key, self._log):
             self._grid.delete(*self._key)
 
-    def _change(self, kind: str, action: Callable[[Say], BranchEnvironment]) -> Json:
-        with acting(kind, *self._key, self._log) as log:
+    def _change(self, kind: str, action: Callable[[Log], BranchEnvironment]) -> Json:
+        with record_activity(kind, *self._key, self._log) as log:
             return _summary(action(log))
 
 
-def resume_all(log: Say) -> Json:
+def resume_all(log: Log) -> Json:
     """Start every environment that was not paused explicitly."""
-    return {"environments": [item.to_dict() for item in here().sleeping.wake_all(log)]}
+    return {"environments": [item.to_dict() for item in local_integration().idle_controller.resume_all(log)]}
 
 
 def _summary(environment: BranchEnvironment) -> Json:

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from trivet.machines.ansible import has_inventory, load_environment
-from trivet.machines.ansible.variables import PLAIN, SENSITIVE, given
+from trivet.machines.ansible.variables import PLAIN, SENSITIVE, variables_under
 from trivet.model import Environment
 from trivet.model.package_sources import php_source
 from trivet.node.specs.database import SERIES
@@ -18,8 +18,8 @@ def build_settings(environment: Environment, project: str = "") -> BuildSettings
     """Return the build settings of an environment. ``project`` defaults to the environment's name."""
     return BuildSettings(
         project=project or environment.name,
-        variables=for_builds(given(environment, PLAIN)),
-        secrets=for_builds(given(environment, SENSITIVE)),
+        variables=for_builds(variables_under(environment, PLAIN)),
+        secrets=for_builds(variables_under(environment, SENSITIVE)),
         php_source=php_source(environment.variables, environment.inventory),
         unlisted_database=environment.terms[SERIES] if allows_unlisted(environment.variables) else "",
         nodejs_mirror=str(environment.variables.get("nodejs_mirror") or ""),

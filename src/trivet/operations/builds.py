@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from trivet.changes.deploy.source import keep_project
+from trivet.changes.deploy.source import save_project_files
 from trivet.containers import machine
 from trivet.errors import InputError
 from trivet.paths import releases_directory
@@ -46,12 +46,12 @@ def build_release(
         )
     release = build(
         tree,
-        application_named(project.applications, application),
+        select_application(project.applications, application),
         store=store or Store(releases_directory()),
         settings=settings or BuildSettings(),
         output=output,
     )
-    keep_project(tree, project, release)
+    save_project_files(tree, project, release)
     return release
 
 
@@ -60,7 +60,7 @@ def prepare_for_builds(progress: Callable[[str], None]) -> None:
     machine.prepare(progress, PACKAGES)
 
 
-def application_named(applications: Sequence[Application], name: str | None) -> Application:
+def select_application(applications: Sequence[Application], name: str | None) -> Application:
     """Return the named application, or the only one if ``name`` is None."""
     names = [application.name for application in applications]
     if name is None and len(applications) == 1:

@@ -14,11 +14,11 @@ from trivet.model import Environment, Node
 from trivet.node.health.formats import known_keys
 from trivet.node.services.cache import keys
 from trivet.node.specs.cache import ENABLED
-from trivet.user_input import host_of, is_host, near, trimmed
+from trivet.user_input import did_you_mean, is_host, parse_host, trim_pasted
 
-LARGEST_PURGE_BYTES = 24_000
-LONGEST_URL = 4000
-ANSWER_SECONDS = 75.0
+MAX_PURGE_BYTES = 24_000
+MAX_URL_LENGTH = 4000
+TIMEOUT_SECONDS = 75.0
 _UNQUOTED = "!$%&'()*+,/:;=?@[]|"
 """The characters that browsers do not percent-encode in a URL."""
 
@@ -55,7 +55,7 @@ class NodeCache:
 
 
 @dataclass(frozen=True, slots=True)
-class Copy:
+class CachedCopy:
     """A cached copy of a page on one node.
 
     Attributes:
@@ -69,7 +69,7 @@ class Copy:
 
 
 @dataclass(frozen=True, slots=True)
-class Explanation:
+class CacheExplanation:
     """How the cache handles a guest's request for a page.
 
     Attributes:
@@ -82,7 +82,7 @@ class Explanation:
     kept: bool
     rule: str
     fetched: bool
-    copies: tuple[Copy, ...]
+    copies: tuple[CachedCopy, ...]
     tags: tuple[str, ...]
 
     def to_dict(self) -> dict[str, Any]:
@@ -92,9 +92,9 @@ class Explanation:
 
 def cache_status(environment: Environment) -> tuple[NodeCache, ...]:
     """Return the counters of every node, followed by those of every edge."""
-    _need_cache(environment)
+    _require_cache(environment)
     with Nodes(environment) as nodes:
-        responses = _answers(nodes, environment.nodes + environment.edges, "status")
+        responses = _query_all(nodes, environment.nodes + environment.edges, "status")
     return tuple(NodeCache(name, **known_keys(NodeCache, response)) for name, response in responses.items())
 
 
@@ -112,49 +112,49 @@ def purge_cache(
         urls: URLs, or paths on the main domain. Each matches its path with any query string.
         force: Accept a host that is not one of the inventory's domains or their subdomains.
     """
-    _need_cache(environment)
+    _require_cache(environment)
     if everything == bool(tags or urls):
         raise InputError("specify what to purge: either URLs and --tag, or --all", "trivet cache purge --help")
-    pages = [page_address(environment, url) for url in urls]
+    pages = [normalize_url(environment, url) for url in urls]
     for page in pages:
-        _check_purged(environment, page, force=force)
-    purge_keys = [keys.ALL] if everything else [*tags, *(keys.of_path(page.netloc, page.path) for page in pages)]
+        _check_purge_url(environment, page, force=force)
+    purge_keys = [keys.ALL] if everything else [*tags, *(keys.path_key(page.netloc, page.path) for page in pages)]
     if invalid := [key for key in purge_keys if not keys.KEY.fullmatch(key)]:
         raise InputError(
             f"{invalid[0][:80]!r} is not a valid tag: use printable ASCII characters, without spaces or commas",
             f"trivet cache why {environment.label} URL lists a page's tags",
         )
-    if len(" ".join(purge_keys)) > LARGEST_PURGE_BYTES:
-        raise InputError(f"the tags and URLs exceed {LARGEST_PURGE_BYTES} bytes", "split it, or use --all")
+    if len(" ".join(purge_keys)) > MAX_PURGE_BYTES:
+        raise InputError(f"the tags and URLs exceed {MAX_PURGE_BYTES} bytes", "split it, or use --all")
     with Nodes(environment) as nodes:
-        purged = _first(nodes, environment, "purge", "--", *purge_keys)["purged"]
+        purged = _query_first(nodes, environment, "purge", "--", *purge_keys)["purged"]
     return {node.name: node.name in purged for node in environment.nodes}
 
 
-def explain_page(environment: Environment, url: str) -> Explanation:
+def explain_page(environment: Environment, url: str) -> CacheExplanation:
     """Report whether a guest's page is cached, and why. Request it if no node has it cached."""
-    _need_cache(environment)
-    url, rule = page_address(environment, url).geturl(), ""
+    _require_cache(environment)
+    url, rule = normalize_url(environment, url).geturl(), ""
     with Nodes(environment) as nodes:
-        fresh = _fresh(nodes, environment, url)
+        fresh = _fresh_copies(nodes, environment, url)
         fetched = not fresh
         # Retry, because a repeated purge may remove the page right after it was cached.
         for _ in range(3 * fetched):
-            response = _first(nodes, environment, "look", "--fetch", url)
-            rule, fresh = response["rule"], _fresh(nodes, environment, url)
+            response = _query_first(nodes, environment, "look", "--fetch", url)
+            rule, fresh = response["rule"], _fresh_copies(nodes, environment, url)
             if fresh or not response["made"]:
                 break
     page: dict[str, Any] = next(iter(fresh.values()), {"rule": rule, "tags": ()})
-    copies = tuple(Copy(name, response["made"], response["left_seconds"]) for name, response in fresh.items())
-    return Explanation(url, bool(fresh), page["rule"], fetched, copies, tuple(page["tags"]))
+    copies = tuple(CachedCopy(name, response["made"], response["left_seconds"]) for name, response in fresh.items())
+    return CacheExplanation(url, bool(fresh), page["rule"], fetched, copies, tuple(page["tags"]))
 
 
-def _fresh(nodes: Nodes, environment: Environment, url: str) -> dict[str, dict[str, Any]]:
-    responses = _answers(nodes, environment.nodes, "look", url)
+def _fresh_copies(nodes: Nodes, environment: Environment, url: str) -> dict[str, dict[str, Any]]:
+    responses = _query_all(nodes, environment.nodes, "look", url)
     return {name: response for name, response in responses.items() if (response.get("left_seconds") or 0) > 0}
 
 
-def _need_cache(environment: Environment) -> None:
+def _require_cache(environment: Environment) -> None:
     if not environment.terms[ENABLED]:
         raise InputError(
             f"{environment.name} has no page cache",
@@ -162,60 +162,64 @@ def _need_cache(environment: Environment) -> None:
         )
 
 
-def page_address(environment: Environment, given: str) -> SplitResult:
+def normalize_url(environment: Environment, address: str) -> SplitResult:
     """Normalize a URL, with or without a scheme, or a path on the main domain, as a browser would."""
     invalid = InputError(
-        f"{given[:80]!r} is not a valid page URL",
-        f"use /path or https://{environment.domain}/path, in at most {LONGEST_URL} characters",
+        f"{address[:80]!r} is not a valid page URL",
+        f"use /path or https://{environment.domain}/path, in at most {MAX_URL_LENGTH} characters",
     )
-    text = trimmed(given)
+    text = trim_pasted(address)
     if not text or not text.isprintable():
         raise invalid
     if "://" not in text.partition("?")[0]:
         first, slash, _ = text.partition("/")
-        has_host = host_of(first) in environment.domains or (slash and "." in first and not first.endswith(".php"))
+        has_host = parse_host(first) in environment.domains or (slash and "." in first and not first.endswith(".php"))
         text = f"https://{text}" if has_host else f"https://{environment.domain}/{text.removeprefix('/')}"
     try:
         url = urlsplit(text)
         path, query = quote(url.path or "/", _UNQUOTED), quote(url.query, _UNQUOTED + "{}")
     except ValueError as problem:
         raise invalid from problem
-    normalized = SplitResult(url.scheme, host_of(f"{url.scheme}://{url.netloc}"), path, query, "")
-    if url.scheme not in ("http", "https") or not is_host(normalized.netloc) or len(normalized.geturl()) > LONGEST_URL:
+    normalized = SplitResult(url.scheme, parse_host(f"{url.scheme}://{url.netloc}"), path, query, "")
+    if (
+        url.scheme not in ("http", "https")
+        or not is_host(normalized.netloc)
+        or len(normalized.geturl()) > MAX_URL_LENGTH
+    ):
         raise invalid
     return normalized
 
 
-def _check_purged(environment: Environment, page: SplitResult, *, force: bool) -> None:
+def _check_purge_url(environment: Environment, page: SplitResult, *, force: bool) -> None:
     """Reject a URL that cannot match any cached page."""
-    known = (*environment.domains, *(host_of(name) for name in environment.variables.get("acme_domains") or ()))
+    known = (*environment.domains, *(parse_host(name) for name in environment.variables.get("acme_domains") or ()))
     # A project's routes may add subdomains.
     if not force and not any(f".{page.netloc}".endswith(f".{name.removeprefix('*.')}") for name in known):
         raise InputError(
-            f"{page.netloc} is not a domain of {environment.name}{near(page.netloc, known)}",
+            f"{page.netloc} is not a domain of {environment.name}{did_you_mean(page.netloc, known)}",
             "add --force if the project's routes serve it",
         )
     if "*" in page.path:
         raise InputError(f"{page.geturl()}: wildcards are not supported", "purge each page, a --tag, or --all")
 
 
-def _answers(nodes: Nodes, asked: Sequence[Node], *words: str) -> dict[str, dict[str, Any]]:
+def _query_all(nodes: Nodes, targets: Sequence[Node], *words: str) -> dict[str, dict[str, Any]]:
     """Run a cache command on the nodes, and return each response. That of a failed node has the key ``error``."""
 
     def query(node: Node) -> tuple[str, dict[str, Any]]:
         try:
-            return node.name, nodes.agent(node, "cache", *words, timeout=ANSWER_SECONDS)
+            return node.name, nodes.agent(node, "cache", *words, timeout=TIMEOUT_SECONDS)
         except RemoteError as error:
             return node.name, {"error": error.message}
 
-    return dict(nodes.at_once(query, asked))
+    return dict(nodes.in_parallel(query, targets))
 
 
-def _first(nodes: Nodes, environment: Environment, *words: str) -> dict[str, Any]:
+def _query_first(nodes: Nodes, environment: Environment, *words: str) -> dict[str, Any]:
     """Run a cache command on one node after another, and return the first successful response."""
     errors = []
     for node in environment.nodes:
-        if "error" not in (response := _answers(nodes, [node], *words)[node.name]):
+        if "error" not in (response := _query_all(nodes, [node], *words)[node.name]):
             return response
         errors.append(response["error"])
     raise RemoteError("; ".join(errors), f"trivet status {environment.label}")

@@ -8,15 +8,15 @@ from collections.abc import Iterable
 from dataclasses import asdict, dataclass, replace
 from typing import Any
 
-from trivet.changes.run.tracked_run import recorded
+from trivet.changes.run.tracked_run import track_run
 from trivet.errors import InputError, LeaseHeld, RemoteError
 from trivet.machines.remote import Nodes, RemoteResult
 from trivet.model import Environment, Node
 from trivet.node.agent.journal import OPEN_STATES, is_change
 
-LIST_SECONDS = 120.0
+LIST_TIMEOUT_SECONDS = 120.0
 """A search cluster without quorum is slow to respond."""
-CLEAR_SECONDS = 300.0
+CLEAR_TIMEOUT_SECONDS = 300.0
 USAGE_EXIT_CODE = 2
 """The exit code of an agent that does not support the command."""
 
@@ -108,7 +108,7 @@ class Cleaned:
 def left_behind(environment: Environment, selection: Selection) -> StaleFlags:
     """List the flags on every node. An unreachable node is reported in the result, not raised as an error."""
     with Nodes(environment) as nodes:
-        return _look(nodes, selection)
+        return _list_flags(nodes, selection)
 
 
 def clean(environment: Environment, shown: StaleFlags, *, force: bool = False) -> Cleaned:
@@ -124,15 +124,15 @@ def clean(environment: Environment, shown: StaleFlags, *, force: bool = False) -
         InputError: A change is interrupted, and ``force`` is not set.
     """
     with Nodes(environment) as nodes:
-        before = _look(nodes, shown.selection)
-        refuse(environment, before, force=force)
+        before = _list_flags(nodes, shown.selection)
+        check_removable(environment, before, force=force)
         known = {flag.key for flag in shown.flags}
         to_remove = [flag for flag in before.flags if flag.key in known]
-        with recorded(nodes, "clean", "clean") as run:
+        with track_run(nodes, "clean", "clean") as run:
             problems = _remove(nodes, to_remove, expired=shown.selection.expired)
             run.result = {"flags": [f"{flag.node or 'cluster'}: {flag.kind} {flag.subject}" for flag in to_remove]}
             run.failure = "; ".join(problems)
-        after = _look(nodes, shown.selection)
+        after = _list_flags(nodes, shown.selection)
     problems += [f"{name}: {reason}" for name, reason in after.silent.items()]
     remaining = {flag.key: flag for flag in after.flags}
     # A flag on a node that became unreachable may still exist.
@@ -145,15 +145,15 @@ def clean(environment: Environment, shown: StaleFlags, *, force: bool = False) -
     )
 
 
-def refuse(environment: Environment, left: StaleFlags, *, force: bool) -> None:
+def check_removable(environment: Environment, stale: StaleFlags, *, force: bool) -> None:
     """Raise an error if a run holds the lease or, without ``force``, an interrupted change may own the flags."""
-    if not left.flags:
+    if not stale.flags:
         return
-    if left.lease:
+    if stale.lease:
         holder = (
-            f"{left.lease['owner']} has held the lease since {left.lease['since_text']} for: {left.lease['purpose']}"
+            f"{stale.lease['owner']} has held the lease since {stale.lease['since_text']} for: {stale.lease['purpose']}"
         )
-        owned = sum(flag.leased for flag in left.flags)
+        owned = sum(flag.leased for flag in stale.flags)
         ownership = (
             f"it owns {owned} of the flags"
             if owned
@@ -163,7 +163,7 @@ def refuse(environment: Environment, left: StaleFlags, *, force: bool) -> None:
             f"{environment.label}: {holder}; {ownership}; nothing was removed",
             f"trivet rollout status {environment.label}",
         )
-    blocking = [journal for journal in left.interrupted if left.selection.owner in (None, journal["owner"])]
+    blocking = [journal for journal in stale.interrupted if stale.selection.owner in (None, journal["owner"])]
     if blocking and not force:
         journals = ", ".join(f"{item['id']} of {item['owner']} ({item['state']})" for item in blocking)
         raise InputError(
@@ -190,25 +190,25 @@ def _remove(nodes: Nodes, flags: Iterable[StaleFlag], *, expired: bool) -> list[
     return problems
 
 
-def _first_success(nodes: Nodes, members: Iterable[Node], words: list[str]) -> list[str]:
+def _first_success(nodes: Nodes, members: Iterable[Node], argv: list[str]) -> list[str]:
     """Run an agent command on one node after another until it succeeds. Return the errors of the failed attempts."""
     failures = []
     for node in members:
         try:
-            nodes.agent(node, *words, timeout=CLEAR_SECONDS)
+            nodes.agent(node, *argv, timeout=CLEAR_TIMEOUT_SECONDS)
             break
         except RemoteError as error:
             failures.append(error.message)
     return failures
 
 
-def _look(nodes: Nodes, selection: Selection) -> StaleFlags:
+def _list_flags(nodes: Nodes, selection: Selection) -> StaleFlags:
     environment = nodes.environment
     errors: dict[str, str] = {}
     flags: dict[tuple[str | None, str, str, str], StaleFlag] = {}
     votes: list[dict[str, Any]] = []
-    for result in nodes.run_on(environment.nodes, ["trivet-agent", "flags", "list"], LIST_SECONDS):
-        response, problem = _answer(result, environment)
+    for result in nodes.run_on(environment.nodes, ["trivet-agent", "flags", "list"], LIST_TIMEOUT_SECONDS):
+        response, problem = _parse_response(result, environment)
         if response is None:
             errors[result.node] = problem
             continue
@@ -216,7 +216,7 @@ def _look(nodes: Nodes, selection: Selection) -> StaleFlags:
             errors[f"{result.node} ({kind})"] = reason
         votes += [response["lease"]] if response["lease"] else []
         for item in response["flags"]:
-            flag = _flag(result.node, item)
+            flag = _parse_flag(result.node, item)
             flags.setdefault(flag.key, flag)
     owners = {vote["owner"] for vote in votes}
     all_flags = (replace(flag, leased=flag.owner in owners) for flag in flags.values())
@@ -226,11 +226,11 @@ def _look(nodes: Nodes, selection: Selection) -> StaleFlags:
         flags=tuple(flag for flag in all_flags if selection.has(flag)),
         silent=errors,
         lease=votes[0] if votes else None,
-        interrupted=_interrupted(nodes, errors),
+        interrupted=_unfinished_journals(nodes, errors),
     )
 
 
-def _answer(result: RemoteResult, environment: Environment) -> tuple[dict[str, Any] | None, str]:
+def _parse_response(result: RemoteResult, environment: Environment) -> tuple[dict[str, Any] | None, str]:
     """Return an agent's parsed response, or None and an error message."""
     if not result.reached:
         return None, f"unreachable: {result.error}"
@@ -246,7 +246,7 @@ def _answer(result: RemoteResult, environment: Environment) -> tuple[dict[str, A
     return response, ""
 
 
-def _flag(node: str, item: dict[str, Any]) -> StaleFlag:
+def _parse_flag(node: str, item: dict[str, Any]) -> StaleFlag:
     return StaleFlag(
         node=None if item["scope"] == "cluster" else node,
         kind=item["kind"],
@@ -260,16 +260,16 @@ def _flag(node: str, item: dict[str, Any]) -> StaleFlag:
     )
 
 
-def _interrupted(nodes: Nodes, silent: dict[str, str]) -> tuple[dict[str, Any], ...]:
+def _unfinished_journals(nodes: Nodes, errors: dict[str, str]) -> tuple[dict[str, Any], ...]:
     """Return the journals of unfinished changes, without duplicates. Agents without journal support are skipped."""
     journals: dict[str, dict[str, Any]] = {}
-    reached = [node for node in nodes.environment.nodes if node.name not in silent]
+    reached = [node for node in nodes.environment.nodes if node.name not in errors]
     for result in nodes.run_on(reached, ["trivet-agent", "journal", "list"]):
         if result.code == USAGE_EXIT_CODE:
             continue
-        response, problem = _answer(result, nodes.environment)
+        response, problem = _parse_response(result, nodes.environment)
         if response is None:
-            silent[f"{result.node} (journal)"] = problem
+            errors[f"{result.node} (journal)"] = problem
             continue
         journals |= {
             item["id"]: item

@@ -8,17 +8,17 @@ import json
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from trivet.changes.run.tracked_run import recorded
+from trivet.changes.run.tracked_run import track_run
 from trivet.errors import InputError
 from trivet.machines.ansible import ensure_secrets, run_playbook
 from trivet.machines.ansible.playbook import Listener, PlaybookResult
 from trivet.machines.ansible.secrets import check_secrets, has_secrets, secrets_file
-from trivet.machines.ansible.tags import tags_of
-from trivet.machines.doctor import examine, refuse
+from trivet.machines.ansible.tags import playbook_tags
+from trivet.machines.doctor import examine, raise_on_blocking_problems
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
 from trivet.node.health import formats
-from trivet.node.health.config import NODE_FILE, given_terms
+from trivet.node.health.config import NODE_FILE, configured_settings
 from trivet.node.services.application.instance import CURRENT
 from trivet.node.specs import application
 from trivet.node.specs.gateway import MODE
@@ -59,16 +59,16 @@ def converge(
     _check_tags(tags)
     with Nodes(environment) as nodes:
         _check_reachable(nodes)
-        identities = _identities(nodes)
+        identities = _read_identities(nodes)
         _check_identity(environment, identities)
-        has_agents = _have_agents(nodes)
+        has_agents = _has_agent_quorum(nodes)
         if (names or tags) and not has_agents:
             raise InputError(
                 f"{environment.name} is not set up yet: its first converge must include every node and role",
                 f"trivet converge {environment.label}",
             )
         # The first converge installs packages, so their repositories must be reachable.
-        refuse(examine(nodes, fetch=not has_agents), environment.label)
+        raise_on_blocking_problems(examine(nodes, fetch=not has_agents), environment.label)
         if check:
             check_secrets(environment)
         else:
@@ -77,7 +77,7 @@ def converge(
         purpose = "converge" + " --check" * check + (f" --tags {','.join(tags)}" if tags else "")
         # Always update the grid machine: a change that it runs would otherwise restore its outdated settings.
         tags = (*tags, "grid") if tags else ()
-        with recorded(nodes, "converge", purpose, leased=has_agents) as run:
+        with track_run(nodes, "converge", purpose, leased=has_agents) as run:
             result = run_playbook(
                 environment, SITE, limit=names, tags=tags, check=check, diff=diff, verbose=verbose, listener=listener
             )
@@ -86,8 +86,8 @@ def converge(
 
 
 def _check_tags(tags: Sequence[str]) -> None:
-    if tags and (unknown := [tag for tag in tags if tag not in tags_of(SITE)]):
-        raise InputError(f"unknown tag {unknown[0]!r}; valid tags: {', '.join(sorted(tags_of(SITE)))}")
+    if tags and (unknown := [tag for tag in tags if tag not in playbook_tags(SITE)]):
+        raise InputError(f"unknown tag {unknown[0]!r}; valid tags: {', '.join(sorted(playbook_tags(SITE)))}")
 
 
 def _check_reachable(nodes: Nodes) -> None:
@@ -99,15 +99,15 @@ def _check_reachable(nodes: Nodes) -> None:
         )
 
 
-def _check_identity(environment: Environment, present: Mapping[str, dict[str, Any]]) -> None:
+def _check_identity(environment: Environment, identities: Mapping[str, dict[str, Any]]) -> None:
     """Refuse to change a node's identity or secrets, because its peers would reject it after its next restart."""
-    if present and not has_secrets(environment):
+    if identities and not has_secrets(environment):
         raise InputError(
-            f"{', '.join(present)} of {environment.name} are already set up, but {secrets_file(environment)} is "
+            f"{', '.join(identities)} of {environment.name} are already set up, but {secrets_file(environment)} is "
             f"missing or has no trivet_secrets; new secrets would disconnect the nodes; nothing was changed",
             "copy that file and the vault password from the machine that has them",
         )
-    for name, identity in present.items():
+    for name, identity in identities.items():
         try:
             formats.NODE_SETTINGS.checked(identity)
         except ValueError as error:
@@ -118,7 +118,9 @@ def _check_identity(environment: Environment, present: Mapping[str, dict[str, An
         }
         # A node without a recorded mode was set up before there was more than one.
         # The Debian release is checked separately, against the machine itself.
-        expected |= differences(environment.node(name).variables, {MODE.name: MODE.default, **given_terms(identity)})
+        expected |= differences(
+            environment.node(name).variables, {MODE.name: MODE.default, **configured_settings(identity)}
+        )
         for key, (new, old) in expected.items():
             if old not in (None, new):
                 raise InputError(
@@ -128,7 +130,7 @@ def _check_identity(environment: Environment, present: Mapping[str, dict[str, An
                 )
 
 
-def _identities(nodes: Nodes) -> dict[str, dict[str, Any]]:
+def _read_identities(nodes: Nodes) -> dict[str, dict[str, Any]]:
     """Return the identity file of each node that is already set up, by name."""
     identities = {}
     for result in nodes.run_on(nodes.environment.machines, ["cat", str(NODE_FILE)]):
@@ -140,14 +142,14 @@ def _identities(nodes: Nodes) -> dict[str, dict[str, Any]]:
 
 def _secrets_in_use(nodes: Nodes, identities: Mapping[str, dict[str, Any]]) -> set[str]:
     """Return the secrets of the installed services. The application's secret is in use from the first deploy on."""
-    used = {name for identity in identities.values() for name in secrets_of(terms_of(given_terms(identity)))}
+    used = {name for identity in identities.values() for name in secrets_of(terms_of(configured_settings(identity)))}
     active_release = ["ls", "--directory", str(application.INSTANCES.default / CURRENT)]
     if used and not any(result.code == 0 for result in nodes.run_on(nodes.environment.nodes, active_release)):
-        used -= set(application.CONTRACT.secrets)
+        used -= set(application.SPEC.secrets)
     return used
 
 
-def _have_agents(nodes: Nodes) -> bool:
+def _has_agent_quorum(nodes: Nodes) -> bool:
     """Return whether a majority of the nodes has an agent to vote on the lease. None has before the first converge."""
     members = nodes.environment.nodes
     agents = nodes.run_on(members, ["test", "-x", str(AGENT_PROGRAM.default)])

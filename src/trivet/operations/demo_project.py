@@ -11,11 +11,11 @@ from trivet.node.specs.debian import RELEASES
 from trivet.paths import shop_directory
 
 
-def shop_for(release: str, folder: Path) -> Path:
+def copy_demo_shop(release: str, directory: Path) -> Path:
     """Copy the demo shop to a new directory, set its PHP version to that of the Debian release, and return the path."""
-    shutil.copytree(shop_directory(), folder)
-    file = folder / ".magento.app.yaml"
+    shutil.copytree(shop_directory(), directory)
+    file = directory / ".magento.app.yaml"
     text, count = re.subn(r"(?m)^type: php:.*$", f"type: php:{RELEASES[release].php}", file.read_text(encoding="utf-8"))
     assert count == 1, f"{file} must set the PHP version exactly once"
     file.write_text(text, encoding="utf-8")
-    return folder
+    return directory

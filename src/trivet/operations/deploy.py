@@ -9,12 +9,12 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from trivet.changes.deploy import DeployPlan, DeployReport, Deploys, Source
-from trivet.changes.deploy.compose import Composed
+from trivet.changes.deploy.compose import DeployConfiguration
 from trivet.changes.deploy.database_compatibility import check_database
 from trivet.changes.deploy.fetch import built_source
 from trivet.changes.deploy.source import CheckedProject
-from trivet.changes.rollout.rotations import refuse
-from trivet.changes.run.events import Listener, log_to, unheard
+from trivet.changes.rollout.rotations import raise_if_refused
+from trivet.changes.run.events import Listener, ignore_event, log_to
 from trivet.changes.run.stop import StopRequest
 from trivet.machines.ansible.variables import variables_of
 from trivet.model import Environment
@@ -23,63 +23,63 @@ from trivet.operations.build_settings import build_settings
 from trivet.operations.load_test import reported
 from trivet.release.build import BuildSettings, Release
 
-PATIENCE_SECONDS = REQUEST_SECONDS + 10.0
+DEPLOY_TIMEOUT_SECONDS = REQUEST_SECONDS + 10.0
 """The probe's request timeout during a deploy. A held request gets a late response, which is not a failure."""
 
-Say = Callable[[str], None]
+Log = Callable[[str], None]
 """Called with each log line."""
 
 
 @dataclass(frozen=True, slots=True)
-class Ready:
+class PlannedDeploy:
     """A built release and its deploy plan, which may have failed preconditions."""
 
     plan: DeployPlan
-    composed: Composed
+    composed: DeployConfiguration
     release: Release
 
 
 @contextmanager
-def ready(
+def build_and_plan(
     environment: Environment,
     deploys: Deploys,
     source: Source,
-    say: Say,
+    log: Log,
     *,
     leave_data: bool = False,
     full: bool = False,
-) -> Iterator[Ready]:
+) -> Iterator[PlannedDeploy]:
     """Check the project, build its release and plan the deploy, without changing the environment.
 
     Args:
         leave_data: Allow the release to stop using data that the active release uses.
         full: Hold requests during the deploy hook, and skip none of its steps.
     """
-    with source.opened(environment, say) as project:
+    with source.opened(environment, log) as project:
         settings = build_settings(environment)
-        built = planned(environment, deploys, project, settings, say, leave_data=leave_data)
+        built = build_and_plan_checked(environment, deploys, project, settings, log, leave_data=leave_data)
         yield replace(built, plan=replace(built.plan, hold="always")) if full else built
 
 
-def planned(
+def build_and_plan_checked(
     environment: Environment,
     deploys: Deploys,
-    opened: CheckedProject,
+    project: CheckedProject,
     settings: BuildSettings,
-    say: Say,
+    log: Log,
     *,
     leave_data: bool = False,
-) -> Ready:
+) -> PlannedDeploy:
     """Build the release of a checked project and plan the deploy, without changing the environment."""
     variables = variables_of(environment)
     deploys.check()
-    release = opened.release(environment, settings, say)
-    other_releases = opened.releases_beside(settings, say)
+    release = project.release(environment, settings, log)
+    other_releases = project.releases_beside(settings, log)
     for item in (release, *other_releases):
         check_database(item, environment.terms, environment.name)
-    composed = deploys.composed(opened, release, variables, other_releases)
-    opened.keep(release, other_releases)
-    return Ready(deploys.plan(opened, release, composed, leave_data=leave_data), composed, release)
+    composed = deploys.composed(project, release, variables, other_releases)
+    project.keep(release, other_releases)
+    return PlannedDeploy(deploys.plan(project, release, composed, leave_data=leave_data), composed, release)
 
 
 class PreparedDeploy:
@@ -89,14 +89,14 @@ class PreparedDeploy:
         plan: Its steps, warnings and failed preconditions.
     """
 
-    def __init__(self, environment: Environment, deploys: Deploys, built: Ready) -> None:
+    def __init__(self, environment: Environment, deploys: Deploys, built: PlannedDeploy) -> None:
         self._environment, self._deploys, self._built = environment, deploys, built
         self.plan = built.plan
 
-    def apply(self, *, listener: Listener = unheard, stop: StopRequest | None = None) -> DeployReport:
+    def apply(self, *, listener: Listener = ignore_event, stop: StopRequest | None = None) -> DeployReport:
         """Activate the release, unless a precondition has failed."""
-        refuse(self.plan)
-        return _reported(
+        raise_if_refused(self.plan)
+        return _run_with_report(
             self._environment,
             self._deploys,
             lambda deploys: deploys.apply(self.plan, self._built.composed, self._built.release),
@@ -123,14 +123,14 @@ def prepare(
             origin = built_source(environment, release or deploys.serving(), log)
         else:
             origin = Source.named(source, application)
-        with ready(environment, deploys, origin, log, leave_data=leave_data, full=full) as built:
+        with build_and_plan(environment, deploys, origin, log, leave_data=leave_data, full=full) as built:
             yield PreparedDeploy(environment, deploys, built)
 
 
 def rollback(environment: Environment, instance: str, listener: Listener, stop: StopRequest | None) -> DeployReport:
     """Activate an earlier instance; by default the previous one."""
     with Deploys(environment) as deploys:
-        return _reported(environment, deploys, lambda bound: bound.rollback(instance), listener, stop)
+        return _run_with_report(environment, deploys, lambda bound: bound.rollback(instance), listener, stop)
 
 
 def check_resumable(environment: Environment) -> None:
@@ -141,10 +141,10 @@ def check_resumable(environment: Environment) -> None:
 def resume(environment: Environment, listener: Listener, stop: StopRequest | None) -> DeployReport:
     """Continue an interrupted deploy."""
     with Deploys(environment) as deploys:
-        return _reported(environment, deploys, Deploys.resume, listener, stop)
+        return _run_with_report(environment, deploys, Deploys.resume, listener, stop)
 
 
-def _reported(
+def _run_with_report(
     environment: Environment,
     deploys: Deploys,
     work: Callable[[Deploys], DeployReport],

@@ -15,7 +15,7 @@ from trivet.node.common.atomic import PRIVATE
 
 
 @contextlib.contextmanager
-def opened(target: Path | IO[bytes], *, compress: bool) -> Iterator[IO[bytes]]:
+def open_target(target: Path | IO[bytes], *, compress: bool) -> Iterator[IO[bytes]]:
     """Yield a stream for the dump. A file is private, appears only when complete, and is compressed if named *.gz."""
     if not isinstance(target, Path):
         with _compressed(target, wanted=compress) as stream:

@@ -13,7 +13,7 @@ from trivet.model import Environment, Node
 from trivet.node.agent.journal import merge
 
 Event = dict[str, Any]
-BY_A_RUN = "run"
+NO_NODE = "run"
 """The node name of a journal entry that does not refer to a node."""
 
 
@@ -37,26 +37,28 @@ class Timeline:
 def events(environment: Environment, since: float) -> Timeline:
     """Return the events of all service nodes since an epoch time. Unreachable nodes are listed in the result."""
     with Nodes(environment) as nodes:
-        responses = nodes.at_once(lambda node: _events_of(nodes, node, since), environment.nodes)
+        responses = nodes.in_parallel(lambda node: _read_agent_events(nodes, node, since), environment.nodes)
         merged = [event for response in responses if isinstance(response, list) for event in response]
         unreachable = {
             node.name: response
             for node, response in zip(environment.nodes, responses, strict=True)
             if isinstance(response, str)
         }
-        merged += _changes(nodes, [node for node in environment.nodes if node.name not in unreachable], since)
+        merged += _read_journal_events(
+            nodes, [node for node in environment.nodes if node.name not in unreachable], since
+        )
     return Timeline(tuple(sorted(merged, key=lambda event: float(event["at"]))), unreachable)
 
 
-def _events_of(nodes: Nodes, node: Node, since: float) -> list[Event] | str:
+def _read_agent_events(nodes: Nodes, node: Node, since: float) -> list[Event] | str:
     try:
         response = nodes.agent(node, "events", "--since", str(since))
     except RemoteError as error:
         return error.message
-    return [{**event, "text": event_text(event)} for event in response["events"]]
+    return [{**event, "text": format_event(event)} for event in response["events"]]
 
 
-def event_text(event: Mapping[str, Any]) -> str:
+def format_event(event: Mapping[str, Any]) -> str:
     """Format an agent's event as one line."""
     reason = str(event.get("text") or event.get("reason") or event.get("incident") or "")
     by = f"by {event['by']}" if event.get("by") else ""
@@ -66,10 +68,10 @@ def event_text(event: Mapping[str, Any]) -> str:
     return "; ".join(part for part in (repair, reason, attempt, by) if part)
 
 
-def _changes(nodes: Nodes, answering: Iterable[Node], since: float) -> list[Event]:
+def _read_journal_events(nodes: Nodes, reachable: Iterable[Node], since: float) -> list[Event]:
     """Return the journal entries since an epoch time, merged from all nodes because each copy may have gaps."""
     copies: dict[str, list[list[Mapping[str, Any]]]] = {}
-    for node in answering:
+    for node in reachable:
         try:
             recent = [item for item in nodes.agent(node, "journal", "list")["journals"] if (item["last"] or 0) > since]
             for item in recent:
@@ -77,14 +79,14 @@ def _changes(nodes: Nodes, answering: Iterable[Node], since: float) -> list[Even
         except RemoteError:
             continue  # The other nodes have copies.
     lines = ((name, line) for name, versions in copies.items() for line in merge(versions))
-    return [_change(name, line) for name, line in lines if float(line.get("at", 0)) > since]
+    return [_journal_event(name, line) for name, line in lines if float(line.get("at", 0)) > since]
 
 
-def _change(journal: str, line: Mapping[str, Any]) -> Event:
+def _journal_event(journal: str, line: Mapping[str, Any]) -> Event:
     parts = (line.get("step"), line.get("text") or line.get("reason") or line.get("message"))
     return {
         "at": float(line["at"]),
-        "node": str(line.get("node") or BY_A_RUN),
+        "node": str(line.get("node") or NO_NODE),
         "kind": f"change {line.get('kind')}",
         "text": ": ".join(str(part) for part in parts if part) or journal,
         "journal": journal,

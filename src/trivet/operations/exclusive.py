@@ -8,16 +8,16 @@ import subprocess
 from collections.abc import Callable, Sequence
 
 from trivet.changes.run.lease import HeldLease
-from trivet.changes.run.tracked_run import recorded
+from trivet.changes.run.tracked_run import track_run
 from trivet.errors import InputError, LeaseHeld
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
 from trivet.node.health.facts import LeaseMode
 
-LOOK_SECONDS = 2.0
-END_SECONDS = 30.0
+LEASE_CHECK_SECONDS = 2.0
+TERMINATE_TIMEOUT_SECONDS = 30.0
 # If this process gets SIGKILL, its lease expires. setpriv(1) makes the kernel terminate the program in that case.
-ENDED_WITH_THIS = ("setpriv", "--pdeathsig", "TERM", "--")
+EXIT_WITH_PARENT = ("setpriv", "--pdeathsig", "TERM", "--")
 
 
 def run_exclusively(
@@ -41,38 +41,38 @@ def run_exclusively(
         LeaseHeld: Another run holds the lease, or it could not be renewed. In that case the program gets SIGTERM,
             and SIGKILL after 30 s.
     """
-    for program in (command[0], ENDED_WITH_THIS[0]):
+    for program in (command[0], EXIT_WITH_PARENT[0]):
         if shutil.which(program) is None:
             raise InputError(f"cannot run {program}: command not found")
     mode = LeaseMode.HANDS_OFF if hands_off else LeaseMode.NO_CHANGE
-    with Nodes(environment) as nodes, recorded(nodes, "exclusive", purpose, mode=mode) as run:
+    with Nodes(environment) as nodes, track_run(nodes, "exclusive", purpose, mode=mode) as run:
         code = _run(command, run.lease, tell)
         run.result = {"program": command[0], "exit_code": code}
         run.failure = f"{command[0]} exited with code {code}" if code else ""
         return code
 
 
-def _run(command: Sequence[str], lease: HeldLease, tell: Callable[[str], None]) -> int:
-    process = subprocess.Popen([*ENDED_WITH_THIS, *command])
+def _run(command: Sequence[str], lease: HeldLease, log: Callable[[str], None]) -> int:
+    process = subprocess.Popen([*EXIT_WITH_PARENT, *command])
     try:
         while True:
             try:
-                return process.wait(timeout=LOOK_SECONDS)
+                return process.wait(timeout=LEASE_CHECK_SECONDS)
             except subprocess.TimeoutExpired:
                 lease.check()
     except LeaseHeld:
-        tell(f"lost the lease: terminating {command[0]}")
+        log(f"lost the lease: terminating {command[0]}")
         raise
     finally:
-        _end(process)
+        _terminate(process)
 
 
-def _end(process: subprocess.Popen[bytes]) -> None:
+def _terminate(process: subprocess.Popen[bytes]) -> None:
     if process.poll() is not None:
         return
     process.terminate()
     try:
-        process.wait(timeout=END_SECONDS)
+        process.wait(timeout=TERMINATE_TIMEOUT_SECONDS)
     except subprocess.TimeoutExpired:
         process.kill()
         process.wait()

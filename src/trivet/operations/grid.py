@@ -7,57 +7,58 @@ from collections import Counter
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from trivet.branches.certificate import TOLD, Certificate, look_after
+from trivet.branches.certificate import FAILURE_REPORTED_FILE, Certificate
+from trivet.branches.certificate import renew_certificate as look_after
 from trivet.branches.evacuation import Evacuation
 from trivet.branches.state import ACTIVE, BranchEnvironment
 from trivet.errors import ChangeHalted, InputError, TrivetError
 from trivet.node.common.symptom import Symptom
-from trivet.operations.alerts import alert_of_grid
-from trivet.operations.integration import Say, acting, integration_here
+from trivet.operations.alerts import send_grid_alert
+from trivet.operations.integration import Log, local_integration_as, record_activity
 
 
 class DataLossError(InputError):
     """The environments of a lost machine can only restart from their last replica."""
 
 
-def grid_here() -> Evacuation:
+def local_grid() -> Evacuation:
     """Return the grid that this machine controls."""
-    return integration_here(Evacuation)
+    return local_integration_as(Evacuation)
 
 
-def listed(grid: Evacuation) -> list[dict[str, Any]]:
+def list_machines(grid: Evacuation) -> list[dict[str, Any]]:
     """Return each machine's name, state, total and free memory, and number of active environments."""
     counts = Counter(item.member for item in grid.registry.list() if item.state == ACTIVE)
     return [
         {
-            "name": grid.settings.machines.called(machine.member),
-            "state": "lost" if not machine.answers else "evacuated" if machine.evacuated else "up",
+            "name": grid.settings.machines.display_name(machine.member),
+            "state": "lost" if not machine.is_reachable else "evacuated" if machine.evacuated else "up",
             "memory_mib": machine.memory_mib,
             "free_mib": machine.free_mib,
             "environments": counts[machine.member],
         }
-        for machine in grid.members.seen()
+        for machine in grid.members.statuses()
     ]
 
 
-def evacuate(name: str, say: Say, *, accept_data_loss: bool = False) -> None:
+def evacuate(name: str, log: Log, *, accept_data_loss: bool = False) -> None:
     """Move all environments off a machine, and place no new ones on it. Each move is recorded as an activity.
 
     Raises:
         ChangeHalted: Some environments could not be moved. The others were.
     """
-    grid = grid_here()
-    if not accept_data_loss and grid.on(name) and not grid.members.answers(name):
+    grid = local_grid()
+    if not accept_data_loss and grid.environments_on(name) and not grid.members.is_reachable(name):
         raise DataLossError(
             f"{name} is lost: changes to its environments since their last replication will be discarded", "add --yes"
         )
-    _each(grid.evacuate(name), "evacuate", grid.leave, say)
+    _run_for_each(grid.evacuate(name), "evacuate", grid.relocate, log)
 
 
-def replicate(say: Say) -> None:
+def replicate(log: Log) -> None:
     """Replicate each active environment's data to another machine. Raise ChangeHalted at the end if any failed."""
-    grid = grid_here()
-    _each((item for item in grid.registry.list() if item.state == ACTIVE), "", grid.replicate, say)
+    grid = local_grid()
+    _run_for_each((item for item in grid.registry.list() if item.state == ACTIVE), "", grid.replicate, log)
 
 
 def renew_certificate(*, retry: bool = False) -> Certificate:
@@ -67,7 +68,7 @@ def renew_certificate(*, retry: bool = False) -> Certificate:
         retry: Skip the one-hour wait after a failure.
     """
     certificate = look_after(retry=retry)
-    if bool(certificate.failure) == TOLD.exists():
+    if bool(certificate.failure) == FAILURE_REPORTED_FILE.exists():
         return certificate
     symptom = Symptom(
         service="acme",
@@ -77,26 +78,26 @@ def renew_certificate(*, retry: bool = False) -> Certificate:
         looks=1,
         next_command="trivet grid certificate --retry",
     )
-    if alert_of_grid(symptom, resolved=not certificate.failure):
+    if send_grid_alert(symptom, resolved=not certificate.failure):
         if certificate.failure:
-            TOLD.touch()
+            FAILURE_REPORTED_FILE.touch()
         else:
-            TOLD.unlink(missing_ok=True)
+            FAILURE_REPORTED_FILE.unlink(missing_ok=True)
     return certificate
 
 
-def _each(
-    environments: Iterable[BranchEnvironment], kind: str, act: Callable[[BranchEnvironment, Say], None], say: Say
+def _run_for_each(
+    environments: Iterable[BranchEnvironment], kind: str, action: Callable[[BranchEnvironment, Log], None], log: Log
 ) -> None:
     """Run an action on every environment, even if some fail. Unless ``kind`` is empty, record each as an activity."""
     problems = []
     for item in environments:
         try:
             if kind:
-                with acting(kind, item.project, item.branch, say) as activity_log:
-                    act(item, activity_log)
+                with record_activity(kind, item.project, item.branch, log) as activity_log:
+                    action(item, activity_log)
             else:
-                act(item, say)
+                action(item, log)
         except TrivetError as error:
             problems.append(error.message)
     if problems:

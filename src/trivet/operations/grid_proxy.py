@@ -11,13 +11,13 @@ from contextlib import suppress
 from typing import Any, TypeVar, cast
 
 from trivet.errors import RemoteError
-from trivet.operations.integration import Say, passed_on
+from trivet.operations.integration import Log, grid_command
 
 Result = TypeVar("Result")
 
 
 def on_grid(
-    name: str, project: str, argv: Sequence[str], local: Callable[[], Result], log: Say, *, stdin: str = ""
+    name: str, project: str, argv: Sequence[str], local: Callable[[], Result], log: Log, *, stdin: str = ""
 ) -> Result:
     """Return the result of ``local``, or the last JSON document of ``trivet ARGV``, which has the same form.
 
@@ -27,7 +27,7 @@ def on_grid(
     Raises:
         RemoteError: The command failed without a result.
     """
-    if (command := passed_on(name, project, argv, terminal=False)) is None:
+    if (command := grid_command(name, project, argv, terminal=False)) is None:
         return local()
     result: Any = None
     with tempfile.TemporaryFile() as errors:

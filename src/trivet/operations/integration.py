@@ -14,8 +14,8 @@ from socket import gethostname
 from typing import Any, TypeVar
 
 from trivet.branches import router
-from trivet.branches.auto_resume import Waker
-from trivet.branches.containers import APPLICATION, Containers, client
+from trivet.branches.auto_resume import AutoResumeService
+from trivet.branches.containers import APPLICATION, Containers, incus_command
 from trivet.branches.deploy import as_environment
 from trivet.branches.lifecycle import Integration
 from trivet.branches.names import environment_id
@@ -26,40 +26,40 @@ from trivet.errors import InputError, RemoteError, TrivetError
 from trivet.machines.ansible import has_inventory, load_environment
 from trivet.machines.remote import NodeCommand, Nodes, node_command
 from trivet.model import Environment, ExecTransport, Node
-from trivet.model.roles import PERSON_VARIABLE, Administrator, from_variable, to_variable
+from trivet.model.roles import USER_VARIABLE, Administrator, decode_user, encode_user
 from trivet.operations.build_settings import first_environment, project_settings
 from trivet.paths import environments_directory
 from trivet.push import activity
 from trivet.push.activity import Activity
 from trivet.push.merge import Branches
-from trivet.push.ref_checks import refuse_names
+from trivet.push.ref_checks import check_ref_names
 from trivet.push.refs import BRANCH, Push
 from trivet.push.settings import ACTIVITIES, FILE, read_settings
 
-BETWEEN = ":"
+SEPARATOR = ":"
 """Separates a project from a branch. Git does not allow it in branch names."""
-WAKE_SECONDS = 180.0
+RESUME_TIMEOUT_SECONDS = 180.0
 
-Say = Callable[[str], None]
+Log = Callable[[str], None]
 """Called with each log line."""
-Kind = TypeVar("Kind", bound=Integration)
+IntegrationType = TypeVar("IntegrationType", bound=Integration)
 
 
-def here() -> Integration:
+def local_integration() -> Integration:
     """Return this machine's branch environments, with the settings of the ``grid`` role if it has run."""
-    return integration_here(Integration)
+    return local_integration_as(Integration)
 
 
-def integration_here(kind: type[Kind]) -> Kind:
+def local_integration_as(kind: type[IntegrationType]) -> IntegrationType:
     """Like :func:`local_integration`, but return an instance of the given subclass."""
     settings = Settings()
     if FILE.is_file():
         grid_settings = read_settings()
         settings = Settings(domain=grid_settings.domain, machines=grid_settings.machines)
-    return kind(environments_directory(), settings, project_settings, _inherited)
+    return kind(environments_directory(), settings, project_settings, _inherited_settings)
 
 
-def _inherited(project: str) -> dict[str, Any]:
+def _inherited_settings(project: str) -> dict[str, Any]:
     environment = first_environment(project)
     return inherited_from(environment) if environment else {}
 
@@ -67,37 +67,37 @@ def _inherited(project: str) -> dict[str, Any]:
 # Names
 
 
-def named(integration: Integration, name: str, project: str = "") -> tuple[str, str]:
+def resolve_branch(integration: Integration, name: str, project: str = "") -> tuple[str, str]:
     """Return the project and the branch that a name refers to.
 
     Args:
         name: BRANCH, PROJECT:BRANCH, or the environment ID that appears in its host name.
         project: A project or one of its environments. Required if ``name`` has none and there are several.
     """
-    project, branch = _parted(name, project)
+    project, branch = _split_name(name, project)
     for item in integration.registry.list():
         if item.id == branch:
             return item.project, item.branch
-    return project_of(integration, project), branch
+    return resolve_project(integration, project), branch
 
 
 def qualified_branch(name: str, project: str) -> str:
     """Return the branch as PROJECT:BRANCH."""
-    return BETWEEN.join(named(here(), name, project))
+    return SEPARATOR.join(resolve_branch(local_integration(), name, project))
 
 
 def is_branch(integration: Integration, name: str) -> bool:
     """Return whether a name refers to a branch environment rather than to an inventory."""
-    return BETWEEN in name or any(item.id == name for item in integration.registry.list())
+    return SEPARATOR in name or any(item.id == name for item in integration.registry.list())
 
 
-def _parted(name: str, project: str) -> tuple[str, str]:
+def _split_name(name: str, project: str) -> tuple[str, str]:
     """Split PROJECT:BRANCH. A name without a project gets the given one."""
-    prefix, separator, branch = name.partition(BETWEEN)
+    prefix, separator, branch = name.partition(SEPARATOR)
     return (prefix, branch) if separator else (project, name)
 
 
-def project_of(integration: Integration, name: str) -> str:
+def resolve_project(integration: Integration, name: str) -> str:
     """Resolve a project or environment name to a project. An empty name selects the only project."""
     known = _projects(integration)
     if name:
@@ -115,7 +115,7 @@ def _projects(integration: Integration) -> dict[str, str]:
     return projects
 
 
-def _machine_of(integration: Integration, project: str) -> Environment | None:
+def _remote_environment(integration: Integration, project: str) -> Environment | None:
     """Return the environment whose grid machine hosts the project, or None if this machine hosts it."""
     if not project or project in _projects(integration) or FILE.is_file() or not has_inventory(project):
         return None
@@ -125,29 +125,29 @@ def _machine_of(integration: Integration, project: str) -> Environment | None:
     return environment
 
 
-def passed_on(name: str, project: str, words: Sequence[str], *, terminal: bool) -> NodeCommand | None:
+def grid_command(name: str, project: str, argv: Sequence[str], *, terminal: bool) -> NodeCommand | None:
     """Return the SSH command that runs ``trivet ARGV`` on the grid machine, or None if this is that machine.
 
     Args:
         name: A branch, as for :func:`resolve_branch`.
         terminal: Allocate a terminal.
     """
-    prefix = _parted(name, project)[0]
-    environment = _machine_of(here(), prefix)
+    prefix = _split_name(name, project)[0]
+    environment = _remote_environment(local_integration(), prefix)
     if environment is None or environment.grid is None:
         return None
     # The grid machine identifies an environment by its label, not by its path on this machine.
     labelled = [
-        environment.label + argument.removeprefix(prefix) if argument.partition(BETWEEN)[0] == prefix else argument
-        for argument in words
+        environment.label + argument.removeprefix(prefix) if argument.partition(SEPARATOR)[0] == prefix else argument
+        for argument in argv
     ]
-    command = ["env", f"{PERSON_VARIABLE}={to_variable(acting_person())}", "trivet", *labelled]
+    command = ["env", f"{USER_VARIABLE}={encode_user(acting_person())}", "trivet", *labelled]
     return node_command(environment.grid, command, terminal=terminal)
 
 
 def acting_person() -> str:
     """Return the current user: the name of a push key, or the administrator who ran the command."""
-    person = from_variable(os.environ.get(PERSON_VARIABLE, ""))
+    person = decode_user(os.environ.get(USER_VARIABLE, ""))
     if not person:
         return Administrator(f"{os.environ.get('SUDO_USER') or getpass.getuser()}@{gethostname()}")
     # An older controller connects as root and does not mark administrators. Key names never contain "@".
@@ -158,16 +158,16 @@ def acting_person() -> str:
 
 
 @contextmanager
-def acting(kind: str, project: str, branch: str, say: Say) -> Iterator[Say]:
+def record_activity(kind: str, project: str, branch: str, log: Log) -> Iterator[Log]:
     """Record an action on a branch environment as an activity, with its log, user and result.
 
     Nothing is recorded if the ``grid`` role has not run here, or if the console already records the action.
     """
-    if not ACTIVITIES.is_dir() or activity.KEPT_VARIABLE in os.environ:
-        yield say
+    if not ACTIVITIES.is_dir() or activity.ACTIVITY_VARIABLE in os.environ:
+        yield log
         return
     push = Push(branch, environment_id(project, branch), "", "")
-    record = Activity.begin(ACTIVITIES, say, kind=kind, project=project, push=push, by=acting_person())
+    record = Activity.begin(ACTIVITIES, log, kind=kind, project=project, push=push, by=acting_person())
     try:
         yield record.line
     except TrivetError as error:
@@ -189,46 +189,46 @@ def parent_of(integration: Integration, project: str, branch: str) -> str:
     return parent
 
 
-def merged(project: str, source: str, target: str, say: Say) -> str:
+def merge_branch(project: str, source: str, target: str, log: Log) -> str:
     """Merge one branch into another, which deploys it like a push. Return the target's new commit.
 
     Raises:
         InputError: This machine has no repository of the project, there is nothing to merge, or the merge conflicts.
         ChangeHalted: The deploy failed. The target is unchanged.
     """
-    return Branches(read_settings().project(project).repository, acting_person()).merge(source, target, say)
+    return Branches(read_settings().project(project).repository, acting_person()).merge(source, target, log)
 
 
-def refuse_branch(project: str, branch: str) -> None:
+def check_branch_name(project: str, branch: str) -> None:
     """Raise InputError if Git cannot store this branch name alongside the project's existing branches."""
     if FILE.is_file() and project in (projects := read_settings().projects):
-        refuse_names([f"{BRANCH}{branch}"], Branches(projects[project].repository, acting_person()).refs())
+        check_ref_names([f"{BRANCH}{branch}"], Branches(projects[project].repository, acting_person()).refs())
 
 
-def begin_branch(project: str, branch: str, parent: str, say: Say) -> None:
+def create_git_branch(project: str, branch: str, parent: str, log: Log) -> None:
     """Create the Git branch at its parent's commit. Do nothing if Git has neither branch."""
     if not FILE.is_file() or project not in (projects := read_settings().projects):
         return
     branches = Branches(projects[project].repository, acting_person())
     if not branches.begin(branch, parent) and (commit := branches.commit(branch)) != branches.commit(parent):
-        say(f"W: the Git branch {branch} already exists at {commit}: push or merge to deploy its code")
+        log(f"W: the Git branch {branch} already exists at {commit}: push or merge to deploy its code")
 
 
-def described(integration: Integration, project: str, branch: str) -> dict[str, Any]:
+def describe_environment(integration: Integration, project: str, branch: str) -> dict[str, Any]:
     """Return an environment's state, URL, HTTP login and containers, and its machine if the grid has several."""
     environment = integration.registry.get(project, branch)
-    machines, lost = integration.settings.machines, not integration.members.answers(environment.member)
+    machines, lost = integration.settings.machines, not integration.members.is_reachable(environment.member)
     return {
         **environment.to_dict(),
         "url": environment.url,
         "login": router.login(),
-        "machine": machines.called(environment.member) if machines.others else "",
+        "machine": machines.display_name(environment.member) if machines.others else "",
         "lost": lost,
         "containers": {} if lost else Containers(environment).states(),
     }
 
 
-def serve_waker(idle_seconds: float, cron_seconds: float, port: int) -> None:
+def serve_auto_resume(idle_seconds: float, cron_seconds: float, port: int) -> None:
     """Pause idle environments, and resume them for requests and crons. Never returns.
 
     Args:
@@ -236,35 +236,37 @@ def serve_waker(idle_seconds: float, cron_seconds: float, port: int) -> None:
         cron_seconds: The minimum pause before an environment is resumed for its crons; 0 disables that.
         port: The local port that the router connects to.
     """
-    Waker(here(), idle_seconds, cron_seconds, port).serve()
+    AutoResumeService(local_integration(), idle_seconds, cron_seconds, port).serve()
 
 
 # Application access
 
 
-def located(name: str) -> Environment:
+def locate_environment(name: str) -> Environment:
     """Load an inventory or a branch environment for running commands in it. A paused branch is resumed.
 
     Args:
         name: ENV or PROJECT:BRANCH. On the grid machine, also the environment ID of a branch.
     """
-    integration = here()
+    integration = local_integration()
     if not is_branch(integration, name):
         return load_environment(name)
-    remote = _machine_of(integration, _parted(name, "")[0])
+    remote = _remote_environment(integration, _split_name(name, "")[0])
     if remote is None:
-        project, branch = named(integration, name)
+        project, branch = resolve_branch(integration, name)
         if (inventory := inventory_of(project, branch)) is not None:
             return load_environment(inventory)
-        return _entered(integration.sleeping.wake(project, branch), None, "")
+        return _with_exec_transport(integration.idle_controller.resume(project, branch), None, "")
     assert remote.grid is not None
     with Nodes(remote) as nodes:
         argv = ["trivet", "environment", "wake", name, "--json"]
-        result = nodes.run(remote.grid, argv, WAKE_SECONDS)
+        result = nodes.run(remote.grid, argv, RESUME_TIMEOUT_SECONDS)
     if result.code != 0:
         raise RemoteError(f"{remote.grid.name}: {result.error or result.output.strip()}")
     response = json.loads(result.output.splitlines()[-1])
-    return _entered(BranchEnvironment.told(response["environments"][0]), remote.grid, f"{remote.label}{BETWEEN}")
+    return _with_exec_transport(
+        BranchEnvironment.from_dict(response["environments"][0]), remote.grid, f"{remote.label}{SEPARATOR}"
+    )
 
 
 def inventory_of(project: str, branch: str) -> str | None:
@@ -273,9 +275,11 @@ def inventory_of(project: str, branch: str) -> str | None:
     return projects[project].branches.get(branch) if project in projects else None
 
 
-def _entered(found: BranchEnvironment, machine: Node | None, prefix: str) -> Environment:
+def _with_exec_transport(branch: BranchEnvironment, machine: Node | None, prefix: str) -> Environment:
     """Wrap a branch environment as an Environment that is accessed with ``incus exec`` and labeled for commands."""
-    environment = as_environment(found)
-    transport = ExecTransport((*client(found.member), "exec", "--project", found.incus_project, APPLICATION), machine)
+    environment = as_environment(branch)
+    transport = ExecTransport(
+        (*incus_command(branch.member), "exec", "--project", branch.incus_project, APPLICATION), machine
+    )
     nodes = tuple(replace(node, door=transport) for node in environment.nodes)
-    return replace(environment, nodes=nodes, inventory=Path(f"{prefix}{found.id}"))
+    return replace(environment, nodes=nodes, inventory=Path(f"{prefix}{branch.id}"))

@@ -17,18 +17,18 @@ from trivet.changes.load.dump import Dump, Summary, Target
 from trivet.changes.load.plan import Plan
 from trivet.changes.load.previous import Previous
 from trivet.changes.load.run import Connection, TableLoad, run_script
-from trivet.changes.run.tracked_run import recorded
-from trivet.changes.sync.dumps import plain
-from trivet.changes.sync.exchange import Contents, contents_question
+from trivet.changes.run.tracked_run import track_run
+from trivet.changes.sync.dumps import decompressed
+from trivet.changes.sync.exchange import Contents, contents_query
 from trivet.changes.sync.run import writer_of
-from trivet.changes.sync.server import Machine, OnNode
+from trivet.changes.sync.server import Machine, NodeMachine
 from trivet.containers.locks import locked
 from trivet.errors import InputError
 from trivet.machines.app_access.application import ApplicationClient
 from trivet.machines.remote import Nodes
 from trivet.node.health.facts import LeaseMode
-from trivet.paths import made, state_directory
-from trivet.signals import ended_by_signals
+from trivet.paths import ensure_directory, state_directory
+from trivet.signals import interrupt_on_termination
 
 SHOWN_TABLES = 20
 
@@ -37,7 +37,7 @@ Count = Callable[[int], None]
 
 
 @dataclass
-class Loaded:
+class LoadResult:
     """The result of a load.
 
     Attributes:
@@ -89,7 +89,7 @@ class Load:
         plans += [self._examine(stream, count, name) for name in sorted(plans[0].summary.databases - {self.database})]
         return plans
 
-    def run(self, stream: IO[bytes], count: Count, plans: Sequence[Plan] | None = None) -> Loaded:
+    def run(self, stream: IO[bytes], count: Count, plans: Sequence[Plan] | None = None) -> LoadResult:
         """Load the dump. With ``replace``, the stream need not be seekable.
 
         Args:
@@ -100,15 +100,15 @@ class Load:
         """
         if plans is None:
             plans = [self._plan(self.database)] if self.replace else self.examine(stream, count)
-        loaded = Loaded()
+        loaded = LoadResult()
         for plan in plans:
             if stream.seekable():
                 stream.seek(0)
-            with ended_by_signals(), plain(stream, count, self.name) as sql:
+            with interrupt_on_termination(), decompressed(stream, count, self.name) as sql:
                 self._run(plan, sql, loaded)
         return loaded
 
-    def _run(self, plan: Plan, sql: IO[bytes], loaded: Loaded) -> None:
+    def _run(self, plan: Plan, sql: IO[bytes], loaded: LoadResult) -> None:
         connection = self._connections()[plan.target.name]
         is_script = plan.is_script and not self.replace
         one_transaction = is_script and not plan.summary.rolls_back
@@ -119,14 +119,14 @@ class Load:
             with _exclusive(connection, f"load {self.name}") as (machine, check_lease):
                 plan = TableLoad(connection, machine, self.progress, check_lease).run(plan, dump)
             loaded.removed_tables += plan.removed_tables
-            loaded.previous.append(previous.name_of(connection.database))
+            loaded.previous.append(previous.previous_name(connection.database))
         loaded.tables += len(dump.summary.rows)
         loaded.changes += dump.summary.changes
 
     def _examine(self, stream: IO[bytes], count: Count, database: str) -> Plan:
         plan = self._plan(database)
         stream.seek(0)
-        with plain(stream, count, self.name) as sql:
+        with decompressed(stream, count, self.name) as sql:
             dump = Dump(sql, self.name, plan.target, partial=self.partial)
             for _block in dump.blocks():
                 pass
@@ -136,7 +136,7 @@ class Load:
 
     def _plan(self, database: str) -> Plan:
         connections = self._connections()
-        live = Contents.read(self.inside.ask(connections[database].relationship, contents_question(database)))
+        live = Contents.read(self.inside.query(connections[database].relationship, contents_query(database)))
         target = Target(database)
         if not self.replace:
             target = Target(database, {*live.tables, *live.views}, self.database, connections.keys())
@@ -180,14 +180,17 @@ class PreviousDatabase:
         Raises:
             InputError: There is none, or it is incomplete.
         """
-        with ended_by_signals(), _exclusive(self._connection, "restore the previous database") as (machine, _check):
+        with (
+            interrupt_on_termination(),
+            _exclusive(self._connection, "restore the previous database") as (machine, _check),
+        ):
             previous.restore(machine, self._connection.database)
 
 
 @contextmanager
 def seekable(stream: IO[bytes]) -> Iterator[IO[bytes]]:
     """Copy a pipe to a temporary file. Avoid ``/tmp``, which Debian 13 keeps in memory."""
-    directory = made(state_directory())
+    directory = ensure_directory(state_directory())
     with tempfile.TemporaryFile(dir=directory) as file:
         try:
             shutil.copyfileobj(stream, file)
@@ -205,24 +208,24 @@ def _exclusive(connection: Connection, purpose: str) -> Iterator[tuple[Machine, 
     environment = connection.inside.environment
     with Nodes(environment) as nodes:
         if connection.inside.node.door is None:
-            with recorded(nodes, "load", purpose, mode=LeaseMode.NO_CHANGE) as run:
+            with track_run(nodes, "load", purpose, mode=LeaseMode.NO_CHANGE) as run:
                 yield _server_machine(connection, nodes), run.lease.check
         else:
             # A branch environment has no lease.
             name = hashlib.sha256(str(environment.inventory).encode()).hexdigest()[:16]
-            with locked(made(state_directory()) / f"load-{name}.lock"):
+            with locked(ensure_directory(state_directory()) / f"load-{name}.lock"):
                 yield _server_machine(connection, nodes), lambda: None
 
 
 def _server_machine(connection: Connection, nodes: Nodes) -> Machine:
     node = connection.inside.node
     if node.door is None:
-        return OnNode(nodes, writer_of(nodes))
+        return NodeMachine(nodes, writer_of(nodes))
     service = str(connection.inside.relationships[connection.relationship]["service"])
-    return OnNode(nodes, replace(node, door=replace(node.door, program=(*node.door.program[:-1], service))))
+    return NodeMachine(nodes, replace(node, door=replace(node.door, program=(*node.door.program[:-1], service))))
 
 
-def warnings_of(plan: Plan) -> Iterator[str]:
+def load_warnings(plan: Plan) -> Iterator[str]:
     """Yield the warnings to show before a load."""
     database = plan.target.name
     if plan.is_script:

@@ -10,36 +10,38 @@ from dataclasses import replace
 from typing import TypeVar
 
 from trivet.changes.run.directories import probes_directory
-from trivet.changes.run.events import Event, Listener, Noted, ProbeProgress, ProbeStarted, StepEnded, unheard
+from trivet.changes.run.events import Event, Listener, Noted, ProbeProgress, ProbeStarted, StepEnded, ignore_event
 from trivet.changes.run.report import ReportWriter
 from trivet.errors import TrivetError
 from trivet.machines.remote import WebTunnels
 from trivet.model import Environment
-from trivet.probe import BackgroundProbe, LiveFigures, ProbeReport, ProbeSettings, entrances
+from trivet.probe import BackgroundProbe, LiveStats, ProbeReport, ProbeSettings, base_urls
 from trivet.probe.settings import MAXIMUM_IN_FLIGHT
 from trivet.probe.workloads import DEFAULT
 
 BEFORE_SECONDS = 30
 AFTER_SECONDS = 10
-PATIENCE_SECONDS = 10.0
+REQUEST_TIMEOUT_SECONDS = 10.0
 """The request timeout during a change that does not hold requests."""
-LEAST_IN_FLIGHT = 500
+MIN_IN_FLIGHT = 500
 """The limit on concurrent requests. It is raised for longer timeouts."""
-LONGEST_ROTATION_SECONDS = 3600
+MAX_DURATION_SECONDS = 3600
 
 Result = TypeVar("Result")
 
 
-def at_entrances(environment: Environment, rate: float, seconds: float, contract: str | None = None) -> ProbeSettings:
+def probe_settings_for(
+    environment: Environment, rate: float, seconds: float, workload: str | None = None
+) -> ProbeSettings:
     """Return probe settings for an environment's public addresses. The workload defaults to its application's."""
     return ProbeSettings(
-        urls=entrances(environment.public_addresses, environment.domain),
+        urls=base_urls(environment.public_addresses, environment.domain),
         rate=rate,
         duration=seconds,
         host=environment.domain,
         # The probe measures availability, and many environments use a self-signed certificate.
         insecure=True,
-        contract=contract or environment.probe_contract or DEFAULT,
+        contract=workload or environment.probe_contract or DEFAULT,
     )
 
 
@@ -49,9 +51,9 @@ def measured(
     work: Callable[[Listener], Result],
     *,
     contract: str | None = None,
-    patience: float = PATIENCE_SECONDS,
+    patience: float = REQUEST_TIMEOUT_SECONDS,
     before: float = BEFORE_SECONDS,
-    listener: Listener = unheard,
+    listener: Listener = ignore_event,
     partial: Callable[[ProbeReport], None] = lambda report: None,
 ) -> tuple[ProbeReport, Result]:
     """Run ``work`` while the probe sends requests to the public addresses. Return the probe's report and the result.
@@ -74,14 +76,14 @@ def measured(
     # The tunnels are needed at the end to verify orders, so check them before the change.
     tunnels.check()
     settings = replace(
-        at_entrances(environment, rate, LONGEST_ROTATION_SECONDS, contract),
+        probe_settings_for(environment, rate, MAX_DURATION_SECONDS, contract),
         timeout=patience,
-        max_in_flight=min(MAXIMUM_IN_FLIGHT, max(LEAST_IN_FLIGHT, round(rate * patience))),
+        max_in_flight=min(MAXIMUM_IN_FLIGHT, max(MIN_IN_FLIGHT, round(rate * patience))),
         verify_urls=tunnels.urls,
     )
     probe = BackgroundProbe(settings, probes_directory(environment.label) / f"{time.strftime('%Y%m%d-%H%M%S')}.jsonl")
     listener(ProbeStarted(rate, settings.contract, settings.urls, str(probe.events)))
-    with _Measuring(environment.label, listener, probe) as writer:
+    with _ProbeReportWriter(environment.label, listener, probe) as writer:
         probe.start()
         try:
             time.sleep(before)
@@ -90,15 +92,17 @@ def measured(
             probe.mark("after")
             time.sleep(AFTER_SECONDS)
         except BaseException:
-            writer.figures = _partial(probe, listener)
+            writer.figures = _partial_report(probe, listener)
             if writer.figures is not None:
                 partial(writer.figures)
             raise
-        writer.figures = _whole(tunnels, probe, listener)
+        writer.figures = _final_report(tunnels, probe, listener)
         return writer.figures, result
 
 
-def reported(environment: Environment, work: Callable[[Listener], Result], *, listener: Listener = unheard) -> Result:
+def reported(
+    environment: Environment, work: Callable[[Listener], Result], *, listener: Listener = ignore_event
+) -> Result:
     """Run a change without the probe, and write its report.
 
     Args:
@@ -112,7 +116,7 @@ def reported(environment: Environment, work: Callable[[Listener], Result], *, li
         return work(writer)
 
 
-def _whole(tunnels: WebTunnels, probe: BackgroundProbe, listener: Listener) -> ProbeReport:
+def _final_report(tunnels: WebTunnels, probe: BackgroundProbe, listener: Listener) -> ProbeReport:
     """Stop the probe and return its report. If a node is unreachable, skip the verification of orders."""
     with ExitStack() as stack:
         try:
@@ -123,7 +127,7 @@ def _whole(tunnels: WebTunnels, probe: BackgroundProbe, listener: Listener) -> P
         return probe.stop()
 
 
-def _partial(probe: BackgroundProbe, listener: Listener) -> ProbeReport | None:
+def _partial_report(probe: BackgroundProbe, listener: Listener) -> ProbeReport | None:
     """Stop the probe after a failed change. Never raise TrivetError, which would hide the change's own error."""
     try:
         return probe.stop(hurry=True)
@@ -132,7 +136,7 @@ def _partial(probe: BackgroundProbe, listener: Listener) -> ProbeReport | None:
         return None
 
 
-class _Measuring(ReportWriter):
+class _ProbeReportWriter(ReportWriter):
     """A report writer that also emits the probe's counts after each step."""
 
     def __init__(self, label: str, listener: Listener, probe: BackgroundProbe) -> None:
@@ -142,5 +146,5 @@ class _Measuring(ReportWriter):
     def __call__(self, event: Event) -> None:
         super().__call__(event)
         if isinstance(event, StepEnded):
-            live: LiveFigures = self._probe.live()
+            live: LiveStats = self._probe.live()
             self._listener(ProbeProgress(live.requests, live.failures, round(live.p99_ms)))

@@ -11,12 +11,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from urllib.parse import urlsplit
 
-from trivet.changes.run.tracked_run import recorded
-from trivet.changes.sync.domains import PATHS, Setting, moved, moves_of
-from trivet.changes.sync.keys import ENCRYPTED, given_keys, keys_of, opens, with_keys
+from trivet.changes.run.tracked_run import track_run
+from trivet.changes.sync.domains import PATHS, Setting, parse_host_mapping, replace_hosts
+from trivet.changes.sync.keys import ENCRYPTED, can_decrypt, parse_keys, read_env_keys, with_keys
 from trivet.errors import InputError, RemoteError
 from trivet.machines.ansible.variables import set_variable
-from trivet.machines.app_access.application import ApplicationClient, enter
+from trivet.machines.app_access.application import ApplicationClient, connect_to_application
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
 from trivet.node.common.sql import identifier, literal
@@ -24,15 +24,15 @@ from trivet.node.health.facts import LeaseMode
 from trivet.node.magento.database import CONFIG_TABLE
 from trivet.node.services.application import magento
 from trivet.node.services.application.shell import NO_RELEASE
-from trivet.signals import ended_by_signals, shielded
+from trivet.signals import defer_signals, interrupt_on_termination
 
-__all__ = ["VARIABLE", "Address", "Keys", "check_keys", "domains", "given_keys", "set_keys"]
+__all__ = ["CRYPT_KEY", "BaseUrl", "EncryptionKeys", "check_keys", "domains", "parse_keys", "set_keys"]
 
-VARIABLE = "CRYPT_KEY"
+CRYPT_KEY = "CRYPT_KEY"
 """ece-tools reads it only while ``env.php`` has no key (``Step/Deploy/SetCryptKey``), so before the first deploy."""
-FILE = f"{magento.SETTINGS_FOLDER}/{magento.SETTINGS}"
+ENV_PHP = f"{magento.SETTINGS_DIRECTORY}/{magento.SETTINGS}"
 DATABASE = "database"
-WRITE = (
+REPLACE_SCRIPT = (
     'trap \'rm -f "$1.part"\' EXIT; cp -p "$1" "$1.part"; cat >"$1.part"; test "$(wc -c <"$1.part")" = "$3";'
     ' cp -p "$1" "$2"; mv "$1.part" "$1"'
 )
@@ -40,7 +40,7 @@ WRITE = (
 
 
 @dataclass(frozen=True, slots=True)
-class Keys:
+class EncryptionKeys:
     """The result of testing encryption keys against a database.
 
     Attributes:
@@ -59,7 +59,7 @@ class Keys:
 
 
 @dataclass(frozen=True, slots=True)
-class Address:
+class BaseUrl:
     """A setting that contains a host name, its previous value, and whether it points outside the environment."""
 
     scope: str
@@ -69,12 +69,16 @@ class Address:
     elsewhere: bool
 
 
-def check_keys(inside: ApplicationClient) -> Keys:
+def check_keys(client: ApplicationClient) -> EncryptionKeys:
     """Test the active release's keys against its encrypted settings."""
-    return _tried(keys_of(_settings_file(inside), f"{FILE} of {inside.environment.name}"), _encrypted(inside))
+    return _test_keys(
+        read_env_keys(_read_env_php(client), f"{ENV_PHP} of {client.environment.name}"), _encrypted_settings(client)
+    )
 
 
-def set_keys(environment: Environment, keys: Sequence[str], *, application: str = "", force: bool = False) -> Keys:
+def set_keys(
+    environment: Environment, keys: Sequence[str], *, application: str = "", force: bool = False
+) -> EncryptionKeys:
     """Store the keys in the vault, and in the ``env.php`` of the active release if there is one.
 
     Raises:
@@ -82,30 +86,32 @@ def set_keys(environment: Environment, keys: Sequence[str], *, application: str 
     """
     # Hold the lease, because a concurrent deploy would copy the file before it is written.
     with (
-        ended_by_signals(),
+        interrupt_on_termination(),
         Nodes(environment) as nodes,
-        recorded(nodes, "key", "set the encryption key", mode=LeaseMode.NO_CHANGE),
+        track_run(nodes, "key", "set the encryption key", mode=LeaseMode.NO_CHANGE),
     ):
         try:
-            client = enter(environment, application=application)
+            client = connect_to_application(environment, application=application)
         except RemoteError as error:
             if NO_RELEASE not in error.message:
                 raise
-            _keep(environment, keys)
-            return Keys(len(keys), serves=False)
-        return exchange_keys(client, keys, force=force)
+            _store_in_vault(environment, keys)
+            return EncryptionKeys(len(keys), serves=False)
+        return replace_keys(client, keys, force=force)
 
 
-def exchange_keys(inside: ApplicationClient, keys: Sequence[str], *, force: bool) -> Keys:
+def replace_keys(client: ApplicationClient, keys: Sequence[str], *, force: bool) -> EncryptionKeys:
     """Replace the keys of the active release. The caller must hold the lease."""
-    environment = inside.environment
-    php, name, values = _settings_file(inside), f"{FILE} of {environment.name}", _encrypted(inside)
-    previous_keys = keys_of(php, name)
+    environment = client.environment
+    php, name, values = _read_env_php(client), f"{ENV_PHP} of {environment.name}", _encrypted_settings(client)
+    previous_keys = read_env_keys(php, name)
     if previous_keys == tuple(keys):
-        _keep(environment, keys)
-        return _tried(keys, values)
-    unreadable = [item for item in values if not opens(keys, item.value)]
-    lost = unreadable if unreadable == values else [item for item in unreadable if opens(previous_keys, item.value)]
+        _store_in_vault(environment, keys)
+        return _test_keys(keys, values)
+    unreadable = [item for item in values if not can_decrypt(keys, item.value)]
+    lost = (
+        unreadable if unreadable == values else [item for item in unreadable if can_decrypt(previous_keys, item.value)]
+    )
     if lost and not force:
         raise InputError(
             f"these keys cannot decrypt {len(unreadable)} of {len(values)} encrypted settings of {environment.name}, "
@@ -113,21 +119,21 @@ def exchange_keys(inside: ApplicationClient, keys: Sequence[str], *, force: bool
             "load the old shop's database first, and pass all its keys, oldest first; --force sets them anyway",
         )
     content = with_keys(php, name, keys).encode(errors="surrogateescape")
-    backup = f"{FILE}.before-{time.time_ns() // 10**6}"
-    with shielded():
-        _keep(environment, keys)
-        inside.feed(["sh", "-ec", WRITE, "sh", FILE, backup, str(len(content))], content, name)
-    return _tried(keys, values, backup)
+    backup = f"{ENV_PHP}.before-{time.time_ns() // 10**6}"
+    with defer_signals():
+        _store_in_vault(environment, keys)
+        client.run_with_input(["sh", "-ec", REPLACE_SCRIPT, "sh", ENV_PHP, backup, str(len(content))], content, name)
+    return _test_keys(keys, values, backup)
 
 
-def domains(inside: ApplicationClient, pairs: Sequence[str] = ()) -> list[Address]:
+def domains(client: ApplicationClient, pairs: Sequence[str] = ()) -> list[BaseUrl]:
     """Replace the hosts given as ``OLD=NEW`` in one transaction, and return the settings that contain a host name.
 
     Raises:
         InputError: An old host is not in the database, or a new one is not a domain of the environment.
     """
-    environment, moves = inside.environment, moves_of(pairs)
-    routes = json.loads(base64.b64decode(inside.read(["printenv", "MAGENTO_CLOUD_ROUTES"])))
+    environment, moves = client.environment, parse_host_mapping(pairs)
+    routes = json.loads(base64.b64decode(client.read(["printenv", "MAGENTO_CLOUD_ROUTES"])))
     hosts = sorted({*environment.domains, *(urlsplit(url).hostname or "" for url in routes)})
 
     def is_foreign(name: str) -> bool:
@@ -138,48 +144,48 @@ def domains(inside: ApplicationClient, pairs: Sequence[str] = ()) -> list[Addres
             f"{unknown} is not a domain of {environment.name}; its domains are {', '.join(hosts)}",
             f"add it to trivet_domains in the inventory, and run trivet converge {environment.label}",
         )
-    table = _table(inside)
-    before = _rows(inside, table, f"path REGEXP {literal(PATHS)}")
-    old_and_new = list(zip(before, moved(before, moves), strict=True))
+    table = _config_table(client)
+    before = _select_settings(client, table, f"path REGEXP {literal(PATHS)}")
+    old_and_new = list(zip(before, replace_hosts(before, moves), strict=True))
     changed = [new for old, new in old_and_new if new != old]
     if changed:
         updates = "".join(
             f"UPDATE {table} SET value = {literal(new.value)} WHERE config_id = {new.id};\n" for new in changed
         )
-        inside.load(DATABASE, [f"BEGIN;\n{updates}COMMIT;\n".encode()])
-    return [Address(new.scope, new.path, new.value, old.value, is_foreign(new.host)) for old, new in old_and_new]
+        client.load(DATABASE, [f"BEGIN;\n{updates}COMMIT;\n".encode()])
+    return [BaseUrl(new.scope, new.path, new.value, old.value, is_foreign(new.host)) for old, new in old_and_new]
 
 
-def _keep(environment: Environment, keys: Sequence[str]) -> None:
-    set_variable(environment, VARIABLE, "\n".join(keys), sensitive=True)
+def _store_in_vault(environment: Environment, keys: Sequence[str]) -> None:
+    set_variable(environment, CRYPT_KEY, "\n".join(keys), sensitive=True)
 
 
-def _settings_file(inside: ApplicationClient) -> str:
-    return inside.read(["cat", FILE]).decode(errors="surrogateescape")
+def _read_env_php(client: ApplicationClient) -> str:
+    return client.read(["cat", ENV_PHP]).decode(errors="surrogateescape")
 
 
-def _tried(keys: Sequence[str], values: Sequence[Setting], kept: str = "") -> Keys:
-    unreadable = tuple(f"{item.path} ({item.scope})" for item in values if not opens(keys, item.value))
-    return Keys(len(keys), len(values), unreadable, kept=kept)
+def _test_keys(keys: Sequence[str], values: Sequence[Setting], backup: str = "") -> EncryptionKeys:
+    unreadable = tuple(f"{item.path} ({item.scope})" for item in values if not can_decrypt(keys, item.value))
+    return EncryptionKeys(len(keys), len(values), unreadable, kept=backup)
 
 
-def _encrypted(inside: ApplicationClient) -> list[Setting]:
-    return _rows(inside, _table(inside), f"value REGEXP {literal(ENCRYPTED)}")
+def _encrypted_settings(client: ApplicationClient) -> list[Setting]:
+    return _select_settings(client, _config_table(client), f"value REGEXP {literal(ENCRYPTED)}")
 
 
-def _table(inside: ApplicationClient) -> str:
+def _config_table(client: ApplicationClient) -> str:
     """Return the configuration table, which may have a prefix. Longer matching names are assumed to be copies."""
-    names = [name for name in inside.tables(DATABASE) if name.endswith(CONFIG_TABLE)]
+    names = [name for name in client.tables(DATABASE) if name.endswith(CONFIG_TABLE)]
     if not names:
         raise InputError(
-            f"the database of {inside.environment.name} has no table {CONFIG_TABLE}: it is not a Magento database",
-            f"trivet db load {inside.environment.label} FILE --replace",
+            f"the database of {client.environment.name} has no table {CONFIG_TABLE}: it is not a Magento database",
+            f"trivet db load {client.environment.label} FILE --replace",
         )
     return identifier(min(names, key=len))
 
 
-def _rows(inside: ApplicationClient, table: str, condition: str) -> list[Setting]:
-    output = inside.ask(
+def _select_settings(client: ApplicationClient, table: str, condition: str) -> list[Setting]:
+    output = client.query(
         DATABASE,
         f"SELECT config_id, CONCAT(scope, ' ', scope_id), path, HEX(CONVERT(value USING utf8mb4)) FROM {table}"
         f" WHERE value <> '' AND {condition} ORDER BY scope, scope_id, path",

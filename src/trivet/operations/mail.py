@@ -16,7 +16,7 @@ from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
 from trivet.release.runtime.mail import PASSWORD, PORT, RELAY, USER
 from trivet.release.runtime.mail import blocked_port as blocked_port
-from trivet.user_input import host, is_host, trimmed
+from trivet.user_input import host, is_host, trim_pasted
 
 PASSWORD_FILE = Path("group_vars/all/mail_password.yml")
 """Relative to the inventory directory. Encrypted, and separate from the secrets that Trivet generates."""
@@ -27,11 +27,11 @@ TLS_PORT = 465
 TAKEN = "taken"
 NOT_SENT = "not sent"
 WAIT_SECONDS = 30.0
-ANSWER_SECONDS = 100.0
+TIMEOUT_SECONDS = 100.0
 
 
 @dataclass(frozen=True, slots=True)
-class Sent:
+class SentMail:
     """The delivery status of a test message.
 
     Attributes:
@@ -62,7 +62,7 @@ def relay_variables(server: str, user: str = "") -> dict[str, Any]:
         if user:
             raise InputError(f"the mail user {user} needs a mail relay", "trivet init --help")
         return {}
-    match = SERVER.fullmatch(trimmed(server))
+    match = SERVER.fullmatch(trim_pasted(server))
     name = host(match["literal"] or match["host"]) if match else ""
     if match is None or not is_host(name) or "_" in name or not 0 < int(match["port"] or 1) < 65536:
         raise InputError(f"{server!r} is not a valid mail server: use HOST or HOST:PORT")
@@ -75,14 +75,14 @@ def relay_user(variables: Mapping[str, Any]) -> str:
     return str(variables.get(USER) or "")
 
 
-def keep_password(environment: Environment, password: str) -> Path:
+def store_password(environment: Environment, password: str) -> Path:
     """Write the relay's password to an encrypted file in the inventory, and return its path."""
     path = environment.inventory / PASSWORD_FILE
     write_vault(path, {PASSWORD: Literal(password)})
     return path
 
 
-def send_test(environment: Environment, to: str, node: str = "") -> tuple[Sent, ...]:
+def send_test(environment: Environment, to: str, node: str = "") -> tuple[SentMail, ...]:
     """Send a message from every machine, or only from ``node``, and wait for the relay's responses."""
     if not environment.variables.get(RELAY):
         raise InputError(
@@ -91,12 +91,12 @@ def send_test(environment: Environment, to: str, node: str = "") -> tuple[Sent, 
         )
     machines = [environment.node(node)] if node else list(environment.machines)
     with Nodes(environment) as nodes:
-        return tuple(nodes.at_once(lambda machine: _sent(nodes, machine, to), machines))
+        return tuple(nodes.in_parallel(lambda machine: _send_from(nodes, machine, to), machines))
 
 
-def _sent(nodes: Nodes, node: Node, to: str) -> Sent:
+def _send_from(nodes: Nodes, node: Node, to: str) -> SentMail:
     try:
-        response = nodes.agent(node, "mail", "test", to, "--wait", f"{WAIT_SECONDS:.0f}", timeout=ANSWER_SECONDS)
+        response = nodes.agent(node, "mail", "test", to, "--wait", f"{WAIT_SECONDS:.0f}", timeout=TIMEOUT_SECONDS)
     except RemoteError as error:
-        return Sent(node.name, NOT_SENT, "", error.message)
-    return Sent(node.name, response["state"], response["relay"], response["said"])
+        return SentMail(node.name, NOT_SENT, "", error.message)
+    return SentMail(node.name, response["state"], response["relay"], response["said"])

@@ -11,14 +11,15 @@ from typing import Any
 from trivet.machines.remote import Nodes
 from trivet.metrics.export import grafana_dashboard, prometheus_rules
 from trivet.metrics.flame import flame_graph
-from trivet.metrics.formatting import ROUTE_COLUMNS, amount, period, route_cells, statement_told
+from trivet.metrics.formatting import ROUTE_COLUMNS, amount, describe_statement, period, route_cells
 from trivet.metrics.read import Reader
 from trivet.model import Environment
-from trivet.operations.cache import page_address
+from trivet.operations.cache import normalize_url
 
 __all__ = [
     "ROUTE_COLUMNS",
     "amount",
+    "describe_statement",
     "errors",
     "flame_graph",
     "grafana_dashboard",
@@ -28,7 +29,6 @@ __all__ = [
     "prometheus_rules",
     "query",
     "route_cells",
-    "statement_told",
     "trace",
 ]
 
@@ -54,7 +54,7 @@ def trace(environment: Environment, request: str) -> dict[str, Any]:
 def profile_page(environment: Environment, url: str) -> dict[str, Any]:
     """Profile one guest request for a URL, or for a path on the main domain."""
     with Nodes(environment) as nodes:
-        return Reader(nodes).profiled(page_address(environment, url).geturl())
+        return Reader(nodes).profiled(normalize_url(environment, url).geturl())
 
 
 def query(environment: Environment, promql: str) -> list[dict[str, Any]]:

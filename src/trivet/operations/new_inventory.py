@@ -18,15 +18,15 @@ from trivet.errors import InputError
 from trivet.machines.ansible import load_environment
 from trivet.model import Environment
 from trivet.operations.backup_store import SECRETS_FILE, BackupStore
-from trivet.operations.mail import PASSWORD_FILE, keep_password, relay_user
+from trivet.operations.mail import PASSWORD_FILE, relay_user, store_password
 from trivet.paths import shop_directory
-from trivet.user_input import host_of, is_host, is_ipv4
+from trivet.user_input import is_host, is_ipv4, parse_host
 
-LABEL = re.compile(r"[a-z0-9](?:[a-z0-9-]{0,40}[a-z0-9])?")
+NAME_PATTERN = re.compile(r"[a-z0-9](?:[a-z0-9-]{0,40}[a-z0-9])?")
 """A valid prefix for machine names. DNS and Debian do not allow underscores."""
 
 
-class Kind(StrEnum):
+class EnvironmentKind(StrEnum):
     """The three environment types of Magento Cloud."""
 
     INTEGRATION = "integration"
@@ -36,7 +36,7 @@ class Kind(StrEnum):
     @property
     def node_count(self) -> int:
         """The number of service nodes."""
-        return 1 if self is Kind.INTEGRATION else 3
+        return 1 if self is EnvironmentKind.INTEGRATION else 3
 
 
 class Shop(StrEnum):
@@ -62,7 +62,7 @@ MAGENTO: dict[str, Any] = {
 
 
 @dataclass(frozen=True, slots=True)
-class Rented:
+class ProviderSettings:
     """The inventory settings of a provider that creates the machines.
 
     Attributes:
@@ -78,7 +78,7 @@ class Rented:
 
 
 @dataclass(frozen=True, slots=True)
-class Answers:
+class InventoryRequest:
     """The values from which an inventory is created.
 
     Attributes:
@@ -93,7 +93,7 @@ class Answers:
         rented: None for existing machines. Otherwise ``nodes`` are the private addresses of the machines to create.
     """
 
-    kind: Kind
+    kind: EnvironmentKind
     name: str
     nodes: Sequence[str]
     gateways: Sequence[str]
@@ -107,50 +107,52 @@ class Answers:
     variables: Mapping[str, Any] = field(default_factory=dict)
     balancers: Sequence[str] = ()
     balancer_networks: Sequence[str] = ()
-    rented: Rented | None = None
+    rented: ProviderSettings | None = None
     backup: BackupStore = field(default_factory=BackupStore)
 
 
-def new_inventory(folder: Path, answers: Answers) -> Environment:
+def new_inventory(directory: Path, request: InventoryRequest) -> Environment:
     """Write the inventory directory, or nothing if it is not empty or a value is invalid."""
-    if is_taken(folder):
-        raise InputError(f"{folder} already exists; nothing was written", f"choose another directory, or edit {folder}")
-    answers = _tidied(answers)
-    _check(answers)
-    folder.parent.mkdir(parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory(prefix=f".{folder.name}.", dir=folder.parent) as staged:
-        new = Path(staged) / folder.name
-        for name, text in files_of(answers).items():
+    if is_path_in_use(directory):
+        raise InputError(
+            f"{directory} already exists; nothing was written", f"choose another directory, or edit {directory}"
+        )
+    request = _normalize(request)
+    _validate(request)
+    directory.parent.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(prefix=f".{directory.name}.", dir=directory.parent) as staged:
+        new = Path(staged) / directory.name
+        for name, text in inventory_files(request).items():
             path = new / name
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(text, encoding="utf-8")
         try:
-            answers.backup.write_secrets(load_environment(str(new)))
+            request.backup.write_secrets(load_environment(str(new)))
         except InputError as error:
             raise InputError(error.message.replace(f"{new.resolve()}: ", ""), error.next_command) from error
-        if folder.exists():
-            folder.rmdir()
-        shutil.move(new, folder)
-    return load_environment(str(folder.absolute()))
+        if directory.exists():
+            directory.rmdir()
+        shutil.move(new, directory)
+    return load_environment(str(directory.absolute()))
 
 
-def is_taken(folder: Path) -> bool:
+def is_path_in_use(directory: Path) -> bool:
     """Return whether the path is a file or a non-empty directory."""
-    return folder.exists() and (not folder.is_dir() or any(folder.iterdir()))
+    return directory.exists() and (not directory.is_dir() or any(directory.iterdir()))
 
 
 def check_name(name: str) -> None:
     """Raise InputError unless the name is a valid environment name."""
-    if not LABEL.fullmatch(name):
+    if not NAME_PATTERN.fullmatch(name):
         raise InputError(f"{name!r} is not a valid environment name: use lower-case letters, digits and hyphens")
 
 
-def files_of(answers: Answers) -> dict[str, str]:
+def inventory_files(request: InventoryRequest) -> dict[str, str]:
     """Return the content of each inventory file, by relative path."""
-    secrets = dict(answers.rented.secrets) if answers.rented else {}
-    if relay_user(answers.variables):
+    secrets = dict(request.rented.secrets) if request.rented else {}
+    if relay_user(request.variables):
         secrets[str(PASSWORD_FILE)] = "the password of the mail relay, encrypted"
-    if answers.backup.repository:
+    if request.backup.repository:
         secrets[str(SECRETS_FILE)] = "the credentials of the backup repository, if any, encrypted"
     ignored = "".join(f"/{path}\n" for path in ("group_vars/all/secrets.yml", *secrets))
     rows = "".join(
@@ -158,142 +160,145 @@ def files_of(answers: Answers) -> dict[str, str]:
     )
     return {
         "00-trivet.yml": SHARED,
-        "hosts.yml": _hosts(answers),
-        "group_vars/all/environment.yml": _environment(answers),
-        "group_vars/all/application.yml": _application(answers.shop),
+        "hosts.yml": _hosts_file(request),
+        "group_vars/all/environment.yml": _environment_file(request),
+        "group_vars/all/application.yml": _application_file(request.shop),
         ".gitignore": f"# Keep these secrets out of Git, even if encrypted. Back them up elsewhere.\n{ignored}",
-        "README.md": README.format(name=answers.name, kind=answers.kind.value, shop=answers.shop.value, secrets=rows),
+        "README.md": README.format(name=request.name, kind=request.kind.value, shop=request.shop.value, secrets=rows),
     }
 
 
-def _tidied(answers: Answers) -> Answers:
+def _normalize(request: InventoryRequest) -> InventoryRequest:
     """Strip whitespace from the addresses, and normalize the domains as browsers do."""
     return replace(
-        answers,
-        nodes=["=".join(part.strip() for part in node.split("=")) for node in answers.nodes],
-        gateways=[gateway.strip() for gateway in answers.gateways],
-        balancers=[balancer.strip() for balancer in answers.balancers],
-        balancer_networks=[network.strip() for network in answers.balancer_networks],
-        domains=[host_of(domain) for domain in answers.domains],
+        request,
+        nodes=["=".join(part.strip() for part in node.split("=")) for node in request.nodes],
+        gateways=[gateway.strip() for gateway in request.gateways],
+        balancers=[balancer.strip() for balancer in request.balancers],
+        balancer_networks=[network.strip() for network in request.balancer_networks],
+        domains=[parse_host(domain) for domain in request.domains],
     )
 
 
-def _check(answers: Answers) -> None:
+def _validate(request: InventoryRequest) -> None:
     """Reject values that would load as an inventory but cannot work on the machines."""
-    check_name(answers.name)
-    for domain in answers.domains:
+    check_name(request.name)
+    for domain in request.domains:
         if not is_host(domain):
             raise InputError(f"--domain {domain!r} is not a valid host name, such as shop.example.com")
-    if answers.gateways and (answers.balancers or answers.balancer_networks):
+    if request.gateways and (request.balancers or request.balancer_networks):
         raise InputError("--gateway and --balancer are mutually exclusive")
-    if bool(answers.balancers) != bool(answers.balancer_networks):
+    if bool(request.balancers) != bool(request.balancer_networks):
         raise InputError("--balancer and --balancer-network must be used together", "trivet init --help")
-    count = answers.kind.node_count
-    required = {"nodes": answers.nodes} | ({} if answers.balancers else {"gateway addresses": answers.gateways})
+    count = request.kind.node_count
+    required = {"nodes": request.nodes} | ({} if request.balancers else {"gateway addresses": request.gateways})
     for noun, values in required.items():
         if len(values) != count:
-            raise InputError(f"{answers.kind.value} requires {count} {noun}, but {len(values)} were given")
-    for node in answers.nodes:
+            raise InputError(f"{request.kind.value} requires {count} {noun}, but {len(values)} were given")
+    for node in request.nodes:
         machine, _, private = node.partition("=")
         for address in (machine, private):
-            _refuse_more_than_address("--node", address)
+            _require_plain_address("--node", address)
         if not is_ipv4(private or machine):
             raise InputError(
                 f"the private IPv4 address of {machine} is unknown: use {machine}=ADDRESS",
-                f"ssh {answers.user}@{machine} ip -4 -brief address",
+                f"ssh {request.user}@{machine} ip -4 -brief address",
             )
-    if answers.backup.machine.partition("=")[2] in (node.rpartition("=")[2] for node in answers.nodes):
+    if request.backup.machine.partition("=")[2] in (node.rpartition("=")[2] for node in request.nodes):
         raise InputError("the backup machine is one of the nodes: losing it would also lose the backups")
-    for gateway in answers.gateways:
-        _refuse_more_than_address("--gateway", gateway)
-    for balancer in answers.balancers:
-        _refuse_more_than_address("--balancer", balancer)
+    for gateway in request.gateways:
+        _require_plain_address("--gateway", gateway)
+    for balancer in request.balancers:
+        _require_plain_address("--balancer", balancer)
 
 
-def _refuse_more_than_address(option: str, given: str) -> None:
+def _require_plain_address(option: str, value: str) -> None:
     """Reject an address that includes a user, network mask or port, and suggest the correct form."""
-    login, _, address = given.rpartition("@")
+    login, _, address = value.rpartition("@")
     if login:
-        raise InputError(f"{option} {given!r} includes a user: use {option} {address} --user {login}")
-    match = re.fullmatch(r"(?P<address>\d+\.\d+\.\d+\.\d+)(?P<sign>[/:])(?P<more>\d+)", given)
+        raise InputError(f"{option} {value!r} includes a user: use {option} {address} --user {login}")
+    match = re.fullmatch(r"(?P<address>\d+\.\d+\.\d+\.\d+)(?P<sign>[/:])(?P<more>\d+)", value)
     if match is None:
         return
     if match["sign"] == "/":
-        raise InputError(f"{option} {given!r} includes a network mask: use {option} {match['address']}")
+        raise InputError(f"{option} {value!r} includes a network mask: use {option} {match['address']}")
     port = f" --port {match['more']}" if option == "--node" else ""
-    raise InputError(f"{option} {given!r} includes a port: use {option} {match['address']}{port}")
+    raise InputError(f"{option} {value!r} includes a port: use {option} {match['address']}{port}")
 
 
-def _hosts(answers: Answers) -> str:
+def _hosts_file(request: InventoryRequest) -> str:
     lines = []
-    for number, node in enumerate(answers.nodes, 1):
+    for number, node in enumerate(request.nodes, 1):
         machine, _, private = node.partition("=")
         host_variables = {"ansible_host": machine, "trivet_address": private or machine, "trivet_node_id": number}
-        if answers.rented:
+        if request.rented:
             del host_variables["ansible_host"]
-        lines.append(f"        {answers.name}-{number}: {_flow(host_variables)}")
+        lines.append(f"        {request.name}-{number}: {_yaml_flow(host_variables)}")
     text = HOSTS.format(
-        where=" The provider writes it into host_vars/." if answers.rented else "", nodes="\n".join(lines)
+        where=" The provider writes it into host_vars/." if request.rented else "", nodes="\n".join(lines)
     )
-    if answers.backup.machine:
-        machine, _, private = answers.backup.machine.partition("=")
-        store = _flow({"ansible_host": machine, "trivet_address": private})
-        text += f"    trivet_backup:\n      hosts:\n        {answers.name}-backup: {store}\n"
+    if request.backup.machine:
+        machine, _, private = request.backup.machine.partition("=")
+        store = _yaml_flow({"ansible_host": machine, "trivet_address": private})
+        text += f"    trivet_backup:\n      hosts:\n        {request.name}-backup: {store}\n"
     return text
 
 
-def _environment(answers: Answers) -> str:
-    login: dict[str, Any] = {"ansible_user": answers.user}
-    if answers.port:
-        login["ansible_port"] = answers.port
-    if answers.key:
-        login["ansible_ssh_private_key_file"] = answers.key
-    if answers.jump:
-        login["ansible_ssh_common_args"] = f"-J {answers.jump}"
-    rented = answers.rented
-    if answers.balancers:
+def _environment_file(request: InventoryRequest) -> str:
+    login: dict[str, Any] = {"ansible_user": request.user}
+    if request.port:
+        login["ansible_port"] = request.port
+    if request.key:
+        login["ansible_ssh_private_key_file"] = request.key
+    if request.jump:
+        login["ansible_ssh_common_args"] = f"-J {request.jump}"
+    rented = request.rented
+    if request.balancers:
         ingress = BALANCER.format(
-            addresses=_flow(list(answers.balancers)), networks=_flow(list(answers.balancer_networks))
+            addresses=_yaml_flow(list(request.balancers)), networks=_yaml_flow(list(request.balancer_networks))
         )
     else:
-        ingress = GATEWAYS.format(addresses=_flow(list(answers.gateways)))
+        ingress = GATEWAYS.format(addresses=_yaml_flow(list(request.gateways)))
     return ENVIRONMENT.format(
-        name=_flow(answers.name),
-        branch=answers.kind.value,
-        domains=_flow(list(answers.domains)),
-        size=_flow(answers.size),
+        name=_yaml_flow(request.name),
+        branch=request.kind.value,
+        domains=_yaml_flow(list(request.domains)),
+        size=_yaml_flow(request.size),
         way=ingress,
-        provider=_lines({"trivet_provider": rented.provider, **rented.settings} if rented else OWN_MACHINES),
-        login=_lines({**login, **(rented.login if rented else {})}),
-        cache="" if answers.shop is Shop.MAGENTO and "cache_enabled" not in answers.variables else "# ",
-        further=_lines({**answers.backup.variables, **answers.variables}) or "{}",
+        provider=_yaml_lines({"trivet_provider": rented.provider, **rented.settings} if rented else OWN_MACHINES),
+        login=_yaml_lines({**login, **(rented.login if rented else {})}),
+        cache="" if request.shop is Shop.MAGENTO and "cache_enabled" not in request.variables else "# ",
+        further=_yaml_lines({**request.backup.variables, **request.variables}) or "{}",
     ).replace("\n{}\n", "\n")
 
 
-def _application(shop: Shop) -> str:
+def _application_file(shop: Shop) -> str:
     if shop is Shop.DEMO:
         return (shop_directory() / "application.yml").read_text(encoding="utf-8")
-    return f"---\n# What each key means: docs/reference/application.md\ntrivet_application:\n{_lines(MAGENTO, '  ')}\n"
+    return (
+        "---\n# What each key means: "
+        f"docs/reference/application.md\ntrivet_application:\n{_yaml_lines(MAGENTO, '  ')}\n"
+    )
 
 
-def _lines(values: Mapping[str, Any], indent: str = "") -> str:
-    return "\n".join(f"{indent}{key}: {_flow(value)}" for key, value in values.items())
+def _yaml_lines(values: Mapping[str, Any], indent: str = "") -> str:
+    return "\n".join(f"{indent}{key}: {_yaml_flow(value)}" for key, value in values.items())
 
 
-def _flow(value: Any) -> str:
+def _yaml_flow(value: Any) -> str:
     """Format a value as one line of YAML."""
     if isinstance(value, Mapping):
-        return "{" + ", ".join(f"{_flow(key)}: {_flow(item)}" for key, item in value.items()) + "}"
+        return "{" + ", ".join(f"{_yaml_flow(key)}: {_yaml_flow(item)}" for key, item in value.items()) + "}"
     if isinstance(value, list):
-        return "[" + ", ".join(map(_flow, value)) + "]"
-    if isinstance(value, str) and PLAIN.fullmatch(value) and value not in YAML_WORDS:
+        return "[" + ", ".join(map(_yaml_flow, value)) + "]"
+    if isinstance(value, str) and YAML_PLAIN.fullmatch(value) and value not in YAML_KEYWORDS:
         return value
     return json.dumps(value, ensure_ascii=False)
 
 
-PLAIN = re.compile(r"[A-Za-z/~][A-Za-z0-9/._@~-]*|\d+\.\d+\.\d+\.\d+")
+YAML_PLAIN = re.compile(r"[A-Za-z/~][A-Za-z0-9/._@~-]*|\d+\.\d+\.\d+\.\d+")
 """Strings that need no quotes in YAML."""
-YAML_WORDS = ("y", "n", "yes", "no", "on", "off", "true", "false", "null", "~")
+YAML_KEYWORDS = ("y", "n", "yes", "no", "on", "off", "true", "false", "null", "~")
 
 SHARED = """\
 ---
@@ -386,9 +391,11 @@ With plain Ansible: `ansible-playbook -i {name} trivet.commerce.site`.
 """
 
 
-def create_inventory(folder: str | os.PathLike[str], request: Answers, *, mail_password: str = "") -> Environment:
+def create_inventory(
+    folder: str | os.PathLike[str], request: InventoryRequest, *, mail_password: str = ""
+) -> Environment:
     """Write a new inventory directory. Contacts no machine."""
     environment = new_inventory(Path(folder), request)
     if mail_password:
-        keep_password(environment, mail_password)
+        store_password(environment, mail_password)
     return environment

@@ -8,19 +8,19 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from trivet.changes.report.summary import customers
-from trivet.changes.run.events import Listener, Logged, ProbeProgress, unheard
+from trivet.changes.report.summary import summarize_probe
+from trivet.changes.run.events import Listener, Logged, ProbeProgress, ignore_event
 from trivet.probe import BackgroundProbe, ProbeReport, ProbeSettings
-from trivet.probe.capacity import Capacity, Step, climb
-from trivet.results import ResultKind, leave
+from trivet.probe.capacity import Capacity, Step, ramp_up
+from trivet.results import ResultKind, save_results
 
 REPORT_SECONDS = 5
 
 
-def run_probe(settings: ProbeSettings, *, listener: Listener = unheard) -> ProbeReport:
+def run_probe(settings: ProbeSettings, *, listener: Listener = ignore_event) -> ProbeReport:
     """Send requests at a constant rate, and report what failed. Ctrl-C ends the load early."""
     report, _ = run(settings, listener)
-    leave(ResultKind.PROBE, customers(report))
+    save_results(ResultKind.PROBE, summarize_probe(report))
     return report
 
 
@@ -28,7 +28,7 @@ def measure_capacity(
     settings: ProbeSettings,
     *,
     cores: float | None = None,
-    listener: Listener = unheard,
+    listener: Listener = ignore_event,
     on_step: Callable[[Step], None] = lambda step: None,
 ) -> Capacity:
     """Raise the rate by a quarter until the p95 latency exceeds a second. The last step overloads the shop.
@@ -41,7 +41,7 @@ def measure_capacity(
         report, is_complete = run(step, listener)
         return report if is_complete else None
 
-    return Capacity(climb(settings, run_step, on_step), cores)
+    return Capacity(ramp_up(settings, run_step, on_step), cores)
 
 
 def run(settings: ProbeSettings, listener: Listener) -> tuple[ProbeReport, bool]:

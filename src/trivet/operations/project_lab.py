@@ -11,7 +11,7 @@ from trivet.changes.deploy.preflight import check_for
 from trivet.errors import InputError
 from trivet.machines.ansible.variables import check_value
 from trivet.model import Environment
-from trivet.operations.new_inventory import Answers, Kind, new_inventory
+from trivet.operations.new_inventory import EnvironmentKind, InventoryRequest, new_inventory
 from trivet.release.build.credentials import AUTH_VARIABLE
 from trivet.release.project import Project
 from trivet.release.project.variables import BUILD
@@ -22,18 +22,18 @@ DOMAIN = "shop.test"
 BUILD_AUTH = f"{BUILD}{AUTH_VARIABLE}"
 
 
-def lab_inventory(folder: Path, settings: Mapping[str, Any]) -> Environment:
+def lab_inventory(directory: Path, settings: Mapping[str, Any]) -> Environment:
     """Write an inventory of three nodes for ``trivet lab up --like``. The lab replaces its addresses."""
-    numbers = range(1, Kind.PRODUCTION.node_count + 1)
-    request = Answers(
-        kind=Kind.PRODUCTION,
-        name=folder.name,
+    numbers = range(1, EnvironmentKind.PRODUCTION.node_count + 1)
+    request = InventoryRequest(
+        kind=EnvironmentKind.PRODUCTION,
+        name=directory.name,
         nodes=[f"192.0.2.{10 + number}" for number in numbers],
         gateways=[f"192.0.2.{20 + number}" for number in numbers],
         domains=[DOMAIN],
         variables=settings,
     )
-    return new_inventory(folder, request)
+    return new_inventory(directory, request)
 
 
 def build_variables(environ: Mapping[str, str]) -> dict[str, str]:

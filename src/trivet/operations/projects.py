@@ -42,7 +42,7 @@ def check_project(
     return check_for(replace(environment, domains=tuple(domains or environment.domains)), directory)
 
 
-def own_environment(name: str) -> str | Environment:
+def load_user_environment(name: str) -> str | Environment:
     """Load the user's environment of this name. Return the name if there is none, or only Trivet's example."""
     from trivet.machines.ansible import has_inventory, load_environment
     from trivet.machines.ansible.inventory import inventory_path

@@ -11,26 +11,26 @@ from pathlib import Path
 
 from trivet.changes.deploy import Deploys, Source
 from trivet.changes.deploy.source import CheckedProject
-from trivet.changes.rollout.rotations import refuse
+from trivet.changes.rollout.rotations import raise_if_refused
 from trivet.changes.run.stop import StopRequest
 from trivet.errors import BuildError, InputError, LeaseHeld, TrivetError
 from trivet.machines.ansible import load_environment
 from trivet.model import Environment
-from trivet.model.roles import CONTRIBUTOR, PERSON_VARIABLE, from_variable
+from trivet.model.roles import CONTRIBUTOR, USER_VARIABLE, decode_user
 from trivet.operations.build_settings import build_settings
-from trivet.operations.deploy import planned
-from trivet.operations.integration import here
+from trivet.operations.deploy import build_and_plan_checked
+from trivet.operations.integration import local_integration
 from trivet.push import activity, messages, ref_checks, repository
 from trivet.push.activity import Activity, Record, activities
 from trivet.push.client import Client
-from trivet.push.queue import Queue, overtaken
-from trivet.push.refs import BRANCH, Push, push_of, refs_of
-from trivet.push.settings import ACTIVITIES, CONVERGE, Project, read_settings
+from trivet.push.queue import Queue, find_superseding_push
+from trivet.push.refs import BRANCH, Push, parse_refs, resolve_push
+from trivet.push.settings import ACTIVITIES, CONVERGE_HINT, Project, read_settings
 
-__all__ = ["Client", "ClientGone", "Output", "Record", "pusher", "receive"]
+__all__ = ["Client", "ClientDisconnected", "Output", "Record", "pusher", "receive"]
 
 
-class ClientGone(TrivetError):
+class ClientDisconnected(TrivetError):
     """The client disconnected before anything was changed."""
 
 
@@ -56,12 +56,12 @@ class Output:
         except OSError as error:
             self.gone = True
             if not self.committed:
-                raise ClientGone("the client disconnected") from error
+                raise ClientDisconnected("the client disconnected") from error
 
 
 def pusher() -> str:
     """Return the user or administrator who is pushing or merging."""
-    return from_variable(os.environ.get(PERSON_VARIABLE, ""))
+    return decode_user(os.environ.get(USER_VARIABLE, ""))
 
 
 def receive(name: str, lines: Iterable[str], *, by: str, quarantine: str, output: Output) -> bool:
@@ -77,11 +77,11 @@ def receive(name: str, lines: Iterable[str], *, by: str, quarantine: str, output
     settings = read_settings()
     try:
         project = settings.project(name)
-        refs = refs_of(lines)
+        refs = parse_refs(lines)
         for ref in refs:
-            project.need(by, CONTRIBUTOR, ref.name.removeprefix(BRANCH))
-        push = push_of(refs, project)
-        ref_checks.refuse(project.repository, refs, quarantine)
+            project.require_role(by, CONTRIBUTOR, ref.name.removeprefix(BRANCH))
+        push = resolve_push(refs, project)
+        ref_checks.check_refs(project.repository, refs, quarantine)
     except TrivetError as error:
         output(f"E: {error.message}")
         if error.next_command:
@@ -92,126 +92,126 @@ def receive(name: str, lines: Iterable[str], *, by: str, quarantine: str, output
         output("Nothing to deploy: the push updates no branch of an environment")
         return True
     record = Activity.begin(ACTIVITIES, output, kind="push", project=name, push=push, by=by)
-    return _Receipt(project, push, record, output, settings.queue_seconds).taken(quarantine)
+    return _PushHandler(project, push, record, output, settings.queue_seconds).run(quarantine)
 
 
-class _Receipt:
+class _PushHandler:
     """Handles one push."""
 
-    def __init__(self, project: Project, push: Push, kept: Activity, output: Output, seconds: float) -> None:
+    def __init__(self, project: Project, push: Push, record: Activity, output: Output, queue_seconds: float) -> None:
         self._project = project
         self._push = push
-        self._kept = kept
+        self._activity = record
         self._output = output
         self._objects = ""
-        self._queue = Queue(ACTIVITIES, push.environment, seconds, kept.line)
+        self._queue = Queue(ACTIVITIES, push.environment, queue_seconds, record.line)
 
-    def taken(self, quarantine: str) -> bool:
+    def run(self, quarantine: str) -> bool:
         """Deploy the push, report and record the result, and return whether it succeeded."""
         try:
-            with repository.opened(self._project.repository, quarantine) as objects:
+            with repository.open_objects(self._project.repository, quarantine) as objects:
                 self._objects = str(objects)
-                self._through(objects)
+                self._process(objects)
         except TrivetError as error:
-            return self._failed(error)
+            return self._report_failure(error)
         except BaseException as error:
-            self._kept.end(activity.FAILED, f"{type(error).__name__}: {error}")
+            self._activity.end(activity.FAILED, f"{type(error).__name__}: {error}")
             raise
         result = f"{self._project.branches.get(self._push.branch, self._push.branch)} now runs {self._push.new[:7]}"
-        self._kept.line(result)
-        self._kept.end(activity.DONE, result)
+        self._activity.line(result)
+        self._activity.end(activity.DONE, result)
         return True
 
-    def _failed(self, error: TrivetError) -> bool:
+    def _report_failure(self, error: TrivetError) -> bool:
         # A failed build has already logged its cause. Its error adds only a log path, which the pusher cannot access.
         if not isinstance(error, BuildError):
-            self._kept.line(f"E: Error: {error.message}")
+            self._activity.line(f"E: Error: {error.message}")
             if error.next_command:
-                self._kept.line(f"  next: {error.next_command.replace(self._objects, '.')}")
+                self._activity.line(f"  next: {error.next_command.replace(self._objects, '.')}")
         if self._output.committed:
             state, result = activity.FAILED, f"Push failed: {self._push.branch} was not updated"
         else:
             state = activity.REFUSED
             result = f"Push refused: nothing was changed, {self._push.environment} keeps its active release"
-        self._kept.line(result)
-        self._kept.end(state, f"{result}: {error.message}")
+        self._activity.line(result)
+        self._activity.end(state, f"{result}: {error.message}")
         return False
 
-    def _through(self, objects: Path) -> None:
-        push, log = self._push, self._kept.line
+    def _process(self, objects: Path) -> None:
+        push, log = self._push, self._activity.line
         if push.branch not in self._project.branches:
-            self._own_environment(objects)
+            self._deploy_branch_environment(objects)
             return
-        environment = _environment(push)
+        environment = _load_target_environment(push)
         log("Validating submodules")
         with Source(objects, ref=push.new).opened(environment, log) as project:
-            log(f"Processing activity: {self._kept.record.by} pushed to {push.branch[:1].upper()}{push.branch[1:]}")
-            count = repository.commits(objects, push.old, push.new)
+            log(f"Processing activity: {self._activity.record.by} pushed to {push.branch[:1].upper()}{push.branch[1:]}")
+            count = repository.count_commits(objects, push.old, push.new)
             log(f"    Found {count} new commit{'' if count == 1 else 's'}" if count else "    Found no new commits")
-            with self._queue.turn(self._kept.record.id):
-                self._refuse_overtaken()
+            with self._queue.lock(self._activity.record.id):
+                self._reject_if_superseded()
                 self._deploy(environment, project)
 
-    def _own_environment(self, objects: Path) -> None:
+    def _deploy_branch_environment(self, objects: Path) -> None:
         """Deploy the branch to its own branch environment on this machine."""
-        push, log = self._push, self._kept.line
-        log(f"Processing activity: {self._kept.record.by} pushed to {push.branch}")
-        with self._queue.turn(self._kept.record.id):
-            self._refuse_overtaken()
+        push, log = self._push, self._activity.line
+        log(f"Processing activity: {self._activity.record.by} pushed to {push.branch}")
+        with self._queue.lock(self._activity.record.id):
+            self._reject_if_superseded()
             source = Source(objects, ref=push.new)
-            environment = here().push(self._project.name, push.branch, source, log, begin=self._begin)
+            environment = local_integration().push(self._project.name, push.branch, source, log, begin=self._begin)
         log("  Environment routes")
         log(f"    http://{environment.host}/ is served by application `{environment.application}`")
 
     def _begin(self) -> None:
         self._output.committed = True
-        self._kept.line(f"Redeploying environment {self._push.branch}")
+        self._activity.line(f"Redeploying environment {self._push.branch}")
 
-    def _refuse_overtaken(self) -> None:
+    def _reject_if_superseded(self) -> None:
         push = self._push
-        if other := overtaken(self._kept.record, activities(ACTIVITIES, push.environment)):
+        if other := find_superseding_push(self._activity.record, activities(ACTIVITIES, push.environment)):
             raise InputError(
                 f"{other.by} pushed {other.new[:7]} to {push.branch} in the meantime", "git pull, and push again"
             )
 
-    def _deploy(self, environment: Environment, opened: CheckedProject) -> None:
+    def _deploy(self, environment: Environment, project: CheckedProject) -> None:
         with Deploys(environment) as deploys:
             while True:
-                self._queue.until(deploys.holder)
+                self._queue.wait_for(deploys.holder)
                 try:
-                    self._live(environment, deploys, opened)
+                    self._build_and_activate(environment, deploys, project)
                     return
                 except LeaseHeld:
                     # Another run acquired the lease after the last check.
                     if self._output.committed:
                         raise
 
-    def _live(self, environment: Environment, deploys: Deploys, opened: CheckedProject) -> None:
-        log, push = self._kept.line, self._push
+    def _build_and_activate(self, environment: Environment, deploys: Deploys, project: CheckedProject) -> None:
+        log, push = self._activity.line, self._push
         settings = build_settings(environment, self._project.name)
-        built = planned(environment, deploys, opened, settings, lambda line: log(f"    {line}"))
-        refuse(built.plan)
+        built = build_and_plan_checked(environment, deploys, project, settings, lambda line: log(f"    {line}"))
+        raise_if_refused(built.plan)
         log(f"Redeploying environment {push.environment}")
-        listener = messages.Deploying(built.plan.application, log)
+        listener = messages.DeployLogger(built.plan.application, log)
         bound = deploys.bound(listener, StopRequest())
         self._output.committed = True
         report = bound.apply(built.plan, built.composed, built.release)
-        for line in messages.configuration(opened.project, [opened.application, *opened.beside]):
+        for line in messages.configuration_lines(project.project, [project.application, *project.beside]):
             log(line)
-        for line in messages.routes(opened.project, environment.domains, environment.branch):
+        for line in messages.route_lines(project.project, environment.domains, environment.branch):
             log(line)
         for node, reason in report.lost.items():
             log(f"  W: {node} became unreachable ({reason}); it will activate the release when it is back")
 
 
-def _environment(push: Push) -> Environment:
+def _load_target_environment(push: Push) -> Environment:
     """Load the environment that the branch deploys to. Its inventory may not be on this machine yet."""
     try:
         return load_environment(push.environment)
     except InputError as error:
         raise InputError(
             f"the environment of {push.branch} cannot be loaded on the grid machine: {error.message}",
-            CONVERGE.replace("ENV", push.environment),
+            CONVERGE_HINT.replace("ENV", push.environment),
         ) from error
 
 

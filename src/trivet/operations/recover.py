@@ -13,13 +13,13 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import asdict, dataclass, replace
 from typing import Any
 
-from trivet.changes.run.tracked_run import Recorded, recorded
+from trivet.changes.run.tracked_run import TrackedRun, track_run
 from trivet.errors import InputError, RemoteError, TrivetError
 from trivet.machines.remote import Nodes, observe
 from trivet.model import Environment, Node
-from trivet.node.agent.repair import Decision, Memory, News, Policy, decide, owner, withheld
+from trivet.node.agent.repair import Decision, IncidentEvent, Memory, Policy, decide, is_suppressed, repair_leader
 from trivet.node.agent.symptoms import symptoms
-from trivet.node.common.symptom import Remedy, Symptom, View
+from trivet.node.common.symptom import RepairAction, Symptom, View
 from trivet.node.health.config import Member, NodeConfig
 from trivet.node.health.facts import NodeFacts, Unreachable
 from trivet.node.services.database.election import MemberReport, elect
@@ -27,17 +27,17 @@ from trivet.node.specs import deprecated
 
 SERVICES = ("database", "redis", "search", "files")
 """The services that can be selected, as they are named in a health report."""
-REPORT_SECONDS = 20.0
-ACT_SECONDS = 960.0
+REPORT_TIMEOUT_SECONDS = 20.0
+REPAIR_TIMEOUT_SECONDS = 960.0
 """MariaDB may take 15 minutes to stop or start."""
-LOOK_SECONDS = 3.0
+CHECK_INTERVAL_SECONDS = 3.0
 TOTAL_SECONDS = 1800.0
-CALM_LOOKS = 2
+IDLE_CHECKS = 2
 """The number of consecutive checks with nothing to repair or wait for that end a recovery."""
 STALLED_SECONDS = 150.0
 """The time without a repair that ends a recovery. It must exceed the delay between attempts."""
 
-Tell = Callable[[str], None]
+Log = Callable[[str], None]
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,37 +97,37 @@ class Recovery:
 
 def plan(environment: Environment, service: str | None) -> RecoveryPlan:
     """Return what a recovery of one service, or of all for None, would do. Changes nothing."""
-    selected = services(service)
+    selected = selected_services(service)
     with Nodes(environment) as nodes:
-        snapshot = _look(nodes)
-    steps = tuple(step for view in snapshot.views.values() for step in _steps(view, selected))
+        snapshot = _take_snapshot(nodes)
+    steps = tuple(step for view in snapshot.views.values() for step in _repairs(view, selected))
     members = members_of(environment)
     outage = "database" in selected and len(members) > 1 and not any(item.primary for item in snapshot.reports.values())
     election = asdict(elect(members, snapshot.reports)) if outage else None
     return RecoveryPlan(environment.label, steps, snapshot.silent, election)
 
 
-def recover(environment: Environment, service: str | None, *, tell: Tell = lambda text: None) -> Recovery:
+def recover(environment: Environment, service: str | None, *, tell: Log = lambda text: None) -> Recovery:
     """Apply repairs until the rules allow no more.
 
     Raises:
         LeaseHeld: Another run holds the lease.
         TrivetError: A repair failed, or the recovery timed out.
     """
-    selected = services(service)
+    selected = selected_services(service)
     purpose = f"recover {service or 'all services'}"
-    with Nodes(environment) as nodes, recorded(nodes, "recover", purpose) as run:
-        recovery = _Recovering(nodes, selected, run, tell).run()
+    with Nodes(environment) as nodes, track_run(nodes, "recover", purpose) as run:
+        recovery = _RecoveryRun(nodes, selected, run, tell).run()
         run.result = {"done": list(recovery.done), "states": recovery.states}
         run.failure = "; ".join(step.reason for step in recovery.left)
         return recovery
 
 
-def services(service: str | None) -> frozenset[str]:
+def selected_services(service: str | None) -> frozenset[str]:
     """Return the services that a command-line argument selects; all of them for None."""
     if service is None:
         return frozenset({*SERVICES, "web", "gateway"})
-    service = deprecated.WORDS.get(service, service)
+    service = deprecated.SERVICE_NAMES.get(service, service)
     if service not in SERVICES:
         raise InputError(f"cannot recover {service!r}: specify one of {', '.join(SERVICES)}, or omit it for all")
     return frozenset({service})
@@ -139,18 +139,18 @@ def members_of(environment: Environment) -> tuple[Member, ...]:
 
 
 @dataclass(frozen=True, slots=True)
-class _Look:
+class _Snapshot:
     views: dict[str, View]
     reports: dict[str, MemberReport]
     silent: dict[str, str]
     states: Mapping[str, str]
 
 
-def _look(nodes: Nodes) -> _Look:
+def _take_snapshot(nodes: Nodes) -> _Snapshot:
     """Collect the view that each member's agent would have now."""
     environment = nodes.environment
     observation = observe(nodes)
-    reports = _reports(nodes, environment.nodes)
+    reports = _galera_reports(nodes, environment.nodes)
     facts = {name: item for name, item in observation.facts.items() if isinstance(item, NodeFacts)}
     unreachable = {name: item.reason for name, item in observation.facts.items() if isinstance(item, Unreachable)}
     members = members_of(environment)
@@ -169,13 +169,13 @@ def _look(nodes: Nodes) -> _Look:
         )
         peers = {name: item for name, item in member_facts.items() if name != member.name}
         views[member.name] = View(config, member_facts[member.name], peers, reports)
-    states = {service: str(observation.verdict.of(service)) for service in services(None)}
-    return _Look(views, reports, unreachable, states)
+    states = {service: str(observation.verdict.of(service)) for service in selected_services(None)}
+    return _Snapshot(views, reports, unreachable, states)
 
 
-def _reports(nodes: Nodes, members: Iterable[Node]) -> dict[str, MemberReport]:
+def _galera_reports(nodes: Nodes, members: Iterable[Node]) -> dict[str, MemberReport]:
     reports = {}
-    for result in nodes.run_on(members, ["trivet-agent", "database", "report"], timeout=REPORT_SECONDS):
+    for result in nodes.run_on(members, ["trivet-agent", "database", "report"], timeout=REPORT_TIMEOUT_SECONDS):
         try:
             reports[result.node] = MemberReport.from_dict(json.loads(result.output))
         except (ValueError, TypeError):
@@ -183,80 +183,82 @@ def _reports(nodes: Nodes, members: Iterable[Node]) -> dict[str, MemberReport]:
     return reports
 
 
-def _steps(view: View, wanted: frozenset[str]) -> Iterable[Repair]:
+def _repairs(view: View, selected: frozenset[str]) -> Iterable[Repair]:
     for symptom in symptoms(view):
-        if symptom.service in wanted and not withheld(view, symptom):
-            yield _step(view, symptom)
+        if symptom.service in selected and not is_suppressed(view, symptom):
+            yield _repair_for(view, symptom)
 
 
-def _step(view: View, symptom: Symptom) -> Repair:
-    is_responsible = not symptom.cluster_wide or symptom.each_its_part or owner(view) == view.config.name
+def _repair_for(view: View, symptom: Symptom) -> Repair:
+    is_responsible = not symptom.cluster_wide or symptom.each_its_part or repair_leader(view) == view.config.name
     return Repair(
         node=view.config.name,
         service=symptom.service,
         reason=symptom.reason,
-        order=order(symptom.remedy) if symptom.remedy is not None and is_responsible else None,
+        order=repair_command(symptom.remedy) if symptom.remedy is not None and is_responsible else None,
         next_command=symptom.next_command,
         waits=symptom.waits or not is_responsible,
     )
 
 
-def order(remedy: Remedy) -> tuple[str, ...]:
+def repair_command(remedy: RepairAction) -> tuple[str, ...]:
     """Return the ``trivet-agent`` arguments that apply a repair."""
     return ("repair", remedy.kind, *remedy.arguments)
 
 
-class _Recovering:
+class _RecoveryRun:
     """A running recovery."""
 
-    def __init__(self, nodes: Nodes, wanted: frozenset[str], run: Recorded, tell: Tell) -> None:
+    def __init__(self, nodes: Nodes, selected: frozenset[str], run: TrackedRun, tell: Log) -> None:
         self._nodes = nodes
-        self._wanted = wanted
+        self._selected = selected
         self._lease = run.lease
-        self._tell = tell
+        self._log = tell
         self._owner = run.owner
         self._memory: dict[str, Memory] = {}
         self._done: list[str] = []
-        self._policy = Policy(attempts=3, services=wanted, lease_owner=self._owner, boot=0.0)
+        self._policy = Policy(attempts=3, services=selected, lease_owner=self._owner, boot=0.0)
 
     def run(self) -> Recovery:
         deadline = time.monotonic() + TOTAL_SECONDS
         acted_at, idle_checks = time.monotonic(), 0
         while True:
-            snapshot = _look(self._nodes)
-            acted_at = time.monotonic() if self._act_on(snapshot) else acted_at
-            remaining = [step for view in snapshot.views.values() for step in _steps(view, self._wanted)]
+            snapshot = _take_snapshot(self._nodes)
+            acted_at = time.monotonic() if self._apply_repairs(snapshot) else acted_at
+            remaining = [step for view in snapshot.views.values() for step in _repairs(view, self._selected)]
             idle_checks = 0 if any(step.order or step.waits for step in remaining) else idle_checks + 1
-            if idle_checks >= CALM_LOOKS or time.monotonic() - acted_at > STALLED_SECONDS:
+            if idle_checks >= IDLE_CHECKS or time.monotonic() - acted_at > STALLED_SECONDS:
                 return Recovery(
-                    tuple(self._done), tuple(remaining), {name: snapshot.states[name] for name in sorted(self._wanted)}
+                    tuple(self._done),
+                    tuple(remaining),
+                    {name: snapshot.states[name] for name in sorted(self._selected)},
                 )
             if time.monotonic() > deadline:
                 raise TrivetError(
                     f"timed out after {TOTAL_SECONDS / 60:.0f} min: {'; '.join(step.reason for step in remaining)}",
                     f"trivet status {self._nodes.environment.label}",
                 )
-            time.sleep(LOOK_SECONDS)
+            time.sleep(CHECK_INTERVAL_SECONDS)
 
-    def _act_on(self, look: _Look) -> bool:
+    def _apply_repairs(self, snapshot: _Snapshot) -> bool:
         """Apply the repairs that each member's agent would apply. Return whether there were any."""
         decisions = {
             name: decide(view, self._memory.get(name, {}), time.monotonic(), self._policy)
-            for name, view in look.views.items()
+            for name, view in snapshot.views.items()
         }
-        self._refuse(decisions)
+        self._check_can_continue(decisions)
         acted = False
         for name, decision in decisions.items():
             self._memory[name] = decision.memory
             for action in decision.actions:
                 if action.symptom.remedy is not None:
-                    self._order(self._nodes.environment.node(name), action.symptom, action.symptom.remedy)
+                    self._run_repair(self._nodes.environment.node(name), action.symptom, action.symptom.remedy)
                     acted = True
             if any(action.needs_lease for action in decision.actions):
                 return True  # The repaired service must be back before the next node is changed.
         return acted
 
-    def _refuse(self, decisions: Mapping[str, Decision]) -> None:
+    def _check_can_continue(self, decisions: Mapping[str, Decision]) -> None:
         """Raise TrivetError if repairs are withheld on every node, or if a repair has used up its attempts."""
         label = self._nodes.environment.label
         held_back = {name: decision.held_back for name, decision in decisions.items() if decision.held_back}
@@ -266,19 +268,21 @@ class _Recovering:
         for message in messages:
             if message not in self._done:
                 self._done.append(message)
-                self._tell(message)
+                self._log(message)
         for name, decision in decisions.items():
             for notice in decision.notices:
-                if notice.news is News.GAVE_UP:
+                if notice.news is IncidentEvent.GAVE_UP:
                     message = f"{name}: {notice.symptom.reason}; gave up after {notice.attempts} attempts"
                     raise TrivetError(message, f"trivet activity events {label}")
 
-    def _order(self, node: Node, symptom: Symptom, remedy: Remedy) -> None:
+    def _run_repair(self, node: Node, symptom: Symptom, remedy: RepairAction) -> None:
         self._lease.check()
-        self._tell(f"{node.name}: {symptom.reason.splitlines()[0]}")
+        self._log(f"{node.name}: {symptom.reason.splitlines()[0]}")
         try:
-            outcome = self._nodes.agent(node, *order(remedy), "--owner", self._owner, timeout=ACT_SECONDS)["did"]
+            outcome = self._nodes.agent(
+                node, *repair_command(remedy), "--owner", self._owner, timeout=REPAIR_TIMEOUT_SECONDS
+            )["did"]
         except RemoteError as error:
             outcome = f"failed: {error.message}"
         self._done.append(f"{node.name}: {outcome}")
-        self._tell(self._done[-1])
+        self._log(self._done[-1])

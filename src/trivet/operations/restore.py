@@ -10,13 +10,13 @@ from dataclasses import dataclass
 
 from trivet.changes.backup.restore import Restore, RestorePlan, RestoreReport, RestoreScope, RestoreTarget
 from trivet.changes.backup.restore import plan as plan_restore
-from trivet.changes.rollout.rotations import refuse
+from trivet.changes.rollout.rotations import raise_if_refused
 from trivet.changes.run.events import Listener
 from trivet.errors import InputError
 from trivet.model import Environment
 from trivet.node.services.backup.catalogue import LATEST
 
-MOMENT = re.compile(
+TIMESTAMP = re.compile(
     r"(?P<date>\d{4}-\d\d-\d\d)[ T]+(?P<hour>\d{1,2})[:.](?P<minute>\d\d)(?:[:.](?P<second>\d\d)(?P<fraction>\.\d+)?)?"
     r" ?(?P<zone>Z|UTC|[+-]\d\d:?\d\d)?",
     re.IGNORECASE,
@@ -47,17 +47,17 @@ class RestoreRequest:
 
 def plan(environment: Environment, request: RestoreRequest) -> RestorePlan:
     """Choose the backup and the steps. Changes nothing."""
-    return plan_restore(environment, validated(request))
+    return plan_restore(environment, validate_request(request))
 
 
 def apply(environment: Environment, request: RestoreRequest | RestorePlan, listener: Listener) -> RestoreReport:
     """Restore, unless a precondition of the plan has failed."""
     restore_plan = plan(environment, request) if isinstance(request, RestoreRequest) else request
-    refuse(restore_plan)
+    raise_if_refused(restore_plan)
     return Restore(environment, restore_plan, listener).apply()
 
 
-def validated(request: RestoreRequest) -> RestoreTarget:
+def validate_request(request: RestoreRequest) -> RestoreTarget:
     """Convert a request to a restore target. Raise InputError if its fields contradict each other."""
     database, files, into, everything = request.database, request.files, request.into, request.everything
     if sum((bool(database), bool(files), everything)) != 1:
@@ -78,17 +78,19 @@ def validated(request: RestoreRequest) -> RestoreTarget:
         else RestoreScope.DATABASE
     )
     to = "latest" if everything and not (request.to or request.backup) else str(request.to)
-    return RestoreTarget(scope, request.backup, moment_of(to), database, tuple(request.tables), files.strip("/"), into)
+    return RestoreTarget(
+        scope, request.backup, parse_point_in_time(to), database, tuple(request.tables), files.strip("/"), into
+    )
 
 
-def moment_of(text: str) -> float | None:
+def parse_point_in_time(text: str) -> float | None:
     """Parse a past time, by default in UTC, to epoch seconds. Return None for "", and LATEST for `latest`."""
     if not text:
         return None
     if text.strip().lower() == "latest":
         return LATEST
     try:
-        parsed = _parsed(text.strip())
+        parsed = _parse_datetime(text.strip())
     except ValueError as error:
         raise InputError(f"--to {text!r} is not a valid time: use the format '2026-11-30 14:03:20', in UTC") from error
     aware = parsed if parsed.tzinfo else parsed.replace(tzinfo=datetime.UTC)
@@ -97,8 +99,8 @@ def moment_of(text: str) -> float | None:
     return aware.timestamp()
 
 
-def _parsed(text: str) -> datetime.datetime:
-    match = MOMENT.fullmatch(text)
+def _parse_datetime(text: str) -> datetime.datetime:
+    match = TIMESTAMP.fullmatch(text)
     if match is None:
         if "." in text or "," in text:
             # Python would parse the digits after it as a fraction of an hour.

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from trivet.errors import RemoteError
-from trivet.machines.app_access.application import enter
+from trivet.machines.app_access.application import connect_to_application
 from trivet.model import Environment
 
 PROGRAM = Path(__file__).with_suffix(".php")
@@ -36,7 +36,7 @@ def add_sample_products(environment: Environment) -> list[SampleProduct]:
     Raises:
         RemoteError: Magento rejected a product, or did not index it.
     """
-    client = enter(environment)
+    client = connect_to_application(environment)
     program = PROGRAM.read_text(encoding="utf-8").removeprefix("<?php")
     deadline = time.monotonic() + INDEX_SECONDS
     while True:

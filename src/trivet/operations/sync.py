@@ -6,7 +6,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from trivet.changes.run.events import Listener, log_to, unheard
+from trivet.changes.run.events import Listener, ignore_event, log_to
 from trivet.changes.sync.plan import SyncPlan, plan_sync
 from trivet.changes.sync.run import sync
 from trivet.errors import InputError
@@ -41,7 +41,7 @@ class PreparedSync:
         """Return the plan as ``trivet sync --plan --json`` prints it."""
         return self._plan.to_dict()
 
-    def apply(self, *, listener: Listener = unheard) -> dict[str, Any]:
+    def apply(self, *, listener: Listener = ignore_event) -> dict[str, Any]:
         """Replace the target's data. Return what ``trivet sync --json`` prints."""
         return sync(self._plan, log_to(listener))
 

@@ -31,7 +31,7 @@ _FILES = re.compile(r"Number of files: .*\breg: ([\d,]+)")
 
 
 @dataclass(frozen=True, slots=True)
-class Uploaded:
+class UploadResult:
     """The number of files in the directory, and the number that were sent."""
 
     files: int
@@ -39,34 +39,34 @@ class Uploaded:
 
 
 def upload(
-    inside: ApplicationClient, mount: str, source: Path, exclude: Sequence[str], tell: Callable[[str], None]
-) -> Uploaded:
+    client: ApplicationClient, mount: str, source: Path, exclude: Sequence[str], on_file: Callable[[str], None]
+) -> UploadResult:
     """Copy a directory's files into a mount, and delete nothing. If either side lacks rsync, send all files.
 
     Args:
         exclude: rsync patterns of files to skip.
         on_file: Called with the name of each file that is sent.
     """
-    path = inside.need_mount(mount)
+    path = client.mount_path(mount)
     if not source.is_dir():
         raise InputError(f"{source} is not a directory")
     arguments = [*(f"--exclude={pattern}" for pattern in exclude), f"{source.absolute()}/", f"node:{path}/"]
-    if shutil.which(RSYNC[0]) and (result := _by_rsync(inside, arguments, path, tell)):
+    if shutil.which(RSYNC[0]) and (result := _upload_with_rsync(client, arguments, path, on_file)):
         return result
     if exclude:
-        raise InputError(f"--exclude requires rsync on this machine and on {inside.node.name}", "apt-get install rsync")
-    count = inside.upload(mount, source, tell)
-    return Uploaded(count, count)
+        raise InputError(f"--exclude requires rsync on this machine and on {client.node.name}", "apt-get install rsync")
+    count = client.upload(mount, source, on_file)
+    return UploadResult(count, count)
 
 
-def _by_rsync(
-    inside: ApplicationClient, words: Sequence[str], path: str, tell: Callable[[str], None]
-) -> Uploaded | None:
+def _upload_with_rsync(
+    client: ApplicationClient, arguments: Sequence[str], path: str, on_file: Callable[[str], None]
+) -> UploadResult | None:
     """Upload with rsync, or return None if the node does not have it.
 
     Trivet opens the connection itself, to handle the bastion, sudo and banner, and passes its pipes to rsync.
     """
-    command = inside.shell([SHELL, "-c", SERVER], terminal=False).read
+    command = client.shell([SHELL, "-c", SERVER], terminal=False).read
     with tempfile.TemporaryFile("a+b") as errors:
         with command.running(stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors) as node:
             assert node.stdin is not None and node.stdout is not None
@@ -76,7 +76,7 @@ def _by_rsync(
                 f"""{SHELL} -c 'echo "$*" >&{write_fd}; cat <&0 >&{write_fd} & exec cat <&{read_fd} {write_fd}>&-'"""
             )
             with subprocess.Popen(
-                [*RSYNC, f"--rsh={remote_shell}", *words],
+                [*RSYNC, f"--rsh={remote_shell}", *arguments],
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.PIPE,
                 stderr=errors,
@@ -86,7 +86,7 @@ def _by_rsync(
                 assert rsync.stdout is not None
                 node.stdin.close()
                 try:
-                    result = _counted(rsync.stdout, tell)
+                    result = _parse_rsync_output(rsync.stdout, on_file)
                 except BaseException:
                     rsync.terminate()
                     raise
@@ -96,16 +96,16 @@ def _by_rsync(
             return None
         errors.seek(0)
         reason = "; ".join(errors.read().decode(errors="replace").strip().splitlines()[:3])
-    raise RemoteError(f"{path} of {inside.node.name}: {reason}", "run the command again; uploaded files are skipped")
+    raise RemoteError(f"{path} of {client.node.name}: {reason}", "run the command again; uploaded files are skipped")
 
 
-def _counted(lines: Iterable[bytes], tell: Callable[[str], None]) -> Uploaded:
+def _parse_rsync_output(lines: Iterable[bytes], on_file: Callable[[str], None]) -> UploadResult:
     files = sent = 0
     for line in lines:
         text = line.decode(errors="replace").removesuffix("\n")
         if text.startswith("<f"):
             sent += 1
-            tell(text.partition(" ")[2])
+            on_file(text.partition(" ")[2])
         elif match := _FILES.match(text):
             files = int(match[1].replace(",", ""))
-    return Uploaded(files, sent)
+    return UploadResult(files, sent)

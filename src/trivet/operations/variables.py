@@ -16,13 +16,13 @@ from trivet.machines.ansible.variables import (
     check_name,
     check_value,
     delete_variable,
-    given,
     set_variable,
     variables_file,
     variables_of,
+    variables_under,
 )
 from trivet.model import Environment
-from trivet.operations.integration import here, is_branch, named
+from trivet.operations.integration import is_branch, local_integration, resolve_branch
 from trivet.release.project.variables import BUILD
 
 __all__ = ["Variable", "Variables", "variables_for", "variables_of_inventory"]
@@ -54,16 +54,20 @@ class Variables(Protocol):
 
 def variables_for(name: str) -> Variables:
     """Return the variables of ENV, or of a PROJECT:BRANCH on this machine."""
-    integration = here()
-    return _OfBranch(integration, name) if is_branch(integration, name) else _OfInventory(load_environment(name))
+    integration = local_integration()
+    return (
+        _BranchVariables(integration, name)
+        if is_branch(integration, name)
+        else _InventoryVariables(load_environment(name))
+    )
 
 
 def variables_of_inventory(environment: Environment) -> Variables:
     """Return the variables of an already loaded inventory."""
-    return _OfInventory(environment)
+    return _InventoryVariables(environment)
 
 
-class _OfInventory:
+class _InventoryVariables:
     def __init__(self, environment: Environment) -> None:
         self._loaded: Environment | None = environment
         self._inventory = environment.inventory
@@ -81,7 +85,7 @@ class _OfInventory:
         return f"trivet deploy {self._label} DIR" if name.startswith(BUILD) else f"trivet redeploy {self._label}"
 
     def all(self) -> dict[str, Variable]:
-        sensitive_names = given(self._environment, SENSITIVE)
+        sensitive_names = variables_under(self._environment, SENSITIVE)
         values = variables_of(self._environment)
         return {
             name: Variable(name, value, name in sensitive_names, self.name) for name, value in sorted(values.items())
@@ -97,40 +101,40 @@ class _OfInventory:
         self._loaded = None
 
 
-class _OfBranch:
+class _BranchVariables:
     def __init__(self, integration: Integration, name: str) -> None:
         self._integration = integration
         self._registry = integration.registry
-        self._project, self.name = named(integration, name)
-        self._found()
+        self._project, self.name = resolve_branch(integration, name)
+        self._load_environment()
         self._label = name
         self.told_by = f"trivet ssh {name} -- printenv"
 
-    def _found(self) -> BranchEnvironment:
+    def _load_environment(self) -> BranchEnvironment:
         return self._registry.get(self._project, self.name)
 
     def applied_by(self, name: str) -> str:
         return "git push" if name.startswith(BUILD) else f"trivet environment redeploy {self._label}"
 
     def all(self) -> dict[str, Variable]:
-        variables = inherited.variables_of(self._registry.lineage(self._found()))
+        variables = inherited.variables_of(self._registry.lineage(self._load_environment()))
         return dict(sorted(variables.items()))
 
     def set(self, name: str, value: str, *, sensitive: bool) -> bool:
         check_name(name)
         check_value(name, value)
-        with self._registry.turn(self._project, self.name):
-            environment = self._found()
-            changed = inherited.have(environment, name, value, sensitive=sensitive)
+        with self._registry.lock(self._project, self.name):
+            environment = self._load_environment()
+            changed = inherited.set_variable(environment, name, value, sensitive=sensitive)
             self._registry.save(environment)
         return changed
 
     def delete(self, name: str) -> None:
-        with self._registry.turn(self._project, self.name):
-            environment = self._found()
+        with self._registry.lock(self._project, self.name):
+            environment = self._load_environment()
             if name not in environment.variables:
                 origin = self.all().get(name)
                 source = f": it is inherited from {origin.origin}" if origin else ""
                 raise InputError(f"{self.name} has no variable {name} of its own{source}", "trivet variable list")
-            inherited.drop(environment, name)
+            inherited.unset_variable(environment, name)
             self._registry.save(environment)

@@ -7,9 +7,9 @@ from dataclasses import asdict, dataclass
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.operations.integration import here, project_of
-from trivet.push.settings import CONVERGE, FILE, read_settings
-from trivet.push.webhook import FOLDER, PATH
+from trivet.operations.integration import local_integration, resolve_project
+from trivet.push.settings import CONVERGE_HINT, FILE, read_settings
+from trivet.push.webhook import PATH, SECRETS_DIRECTORY
 
 __all__ = ["Webhook", "webhook_of"]
 
@@ -42,12 +42,12 @@ def webhook_of(name: str) -> Webhook:
             "specify an environment: projects are stored on its grid machine", "trivet project webhook ENV"
         )
     settings = read_settings()
-    project = settings.project(project_of(here(), name))
+    project = settings.project(resolve_project(local_integration(), name))
     if not project.origin:
         raise InputError(
-            f"{project.name} has no upstream repository: set trivet_projects.{project.name}.origin", CONVERGE
+            f"{project.name} has no upstream repository: set trivet_projects.{project.name}.origin", CONVERGE_HINT
         )
-    secret, key = FOLDER / project.name, FOLDER / f"{project.name}.key.pub"
+    secret, key = SECRETS_DIRECTORY / project.name, SECRETS_DIRECTORY / f"{project.name}.key.pub"
     return Webhook(
         project=project.name,
         origin=project.origin,

@@ -4,20 +4,20 @@
 from __future__ import annotations
 
 from trivet.probe.background import BackgroundProbe
-from trivet.probe.entrance import entrances
 from trivet.probe.errors import ProbeError
 from trivet.probe.failures import FailureKind
 from trivet.probe.probe import Probe
-from trivet.probe.report import LiveFigures, ProbeReport
+from trivet.probe.report import LiveStats, ProbeReport
 from trivet.probe.settings import ProbeSettings
+from trivet.probe.urls import base_urls
 
 __all__ = [
     "BackgroundProbe",
     "FailureKind",
-    "LiveFigures",
+    "LiveStats",
     "Probe",
     "ProbeError",
     "ProbeReport",
     "ProbeSettings",
-    "entrances",
+    "base_urls",
 ]

@@ -34,7 +34,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     try:
         options = parser().parse_args(arguments)
         settings = settings_from(options)
-        _allow_connections(settings.max_in_flight + settings.clients + SPARE_FILE_DESCRIPTORS)
+        _raise_open_file_limit(settings.max_in_flight + settings.clients + SPARE_FILE_DESCRIPTORS)
         if options.events == "-":
             report = asyncio.run(_run(settings, sys.stdout, options.control))
         else:
@@ -55,14 +55,14 @@ async def _run(settings: ProbeSettings, events: TextIO, control: bool) -> ProbeR
     probe = Probe(settings, listen)
     loop = asyncio.get_running_loop()
     for number in (signal.SIGINT, signal.SIGTERM):
-        loop.add_signal_handler(number, _Interruption(probe))
+        loop.add_signal_handler(number, _SignalHandler(probe))
     if control:
-        follow = threading.Thread(target=_follow, args=(loop, probe), daemon=True)
+        follow = threading.Thread(target=_read_commands, args=(loop, probe), daemon=True)
         follow.start()
     return await probe.run()
 
 
-class _Interruption:
+class _SignalHandler:
     """Signal handler: the first signal stops the load, and the second also skips the waiting."""
 
     def __init__(self, probe: Probe) -> None:
@@ -76,7 +76,7 @@ class _Interruption:
         self._probe.stop()
 
 
-def _follow(loop: asyncio.AbstractEventLoop, probe: Probe) -> None:
+def _read_commands(loop: asyncio.AbstractEventLoop, probe: Probe) -> None:
     """Execute commands from standard input. At end of input the parent process is gone, so stop the load.
 
     Uses os.read, because a thread blocked on sys.stdin would hold its lock during interpreter shutdown.
@@ -87,25 +87,25 @@ def _follow(loop: asyncio.AbstractEventLoop, probe: Probe) -> None:
         for line in lines:
             command, _, name = line.decode("utf-8", "replace").partition(" ")
             if command == "mark" and name:
-                _call(loop, partial(probe.mark, name))
+                _call_in_loop(loop, partial(probe.mark, name))
             elif command == "stop":
-                _call(loop, probe.stop)
+                _call_in_loop(loop, probe.stop)
             elif command == "hurry":
-                _call(loop, probe.hurry)
-    _call(loop, probe.stop)
+                _call_in_loop(loop, probe.hurry)
+    _call_in_loop(loop, probe.stop)
 
 
-def _call(loop: asyncio.AbstractEventLoop, action: Callable[[], None]) -> None:
+def _call_in_loop(loop: asyncio.AbstractEventLoop, action: Callable[[], None]) -> None:
     with contextlib.suppress(RuntimeError):  # the event loop may already be closed
         loop.call_soon_threadsafe(action)
 
 
-def _allow_connections(wanted: int) -> None:
+def _raise_open_file_limit(limit: int) -> None:
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     if hard != resource.RLIM_INFINITY:
-        wanted = min(wanted, hard)
-    if soft != resource.RLIM_INFINITY and soft < wanted:
-        resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
+        limit = min(limit, hard)
+    if soft != resource.RLIM_INFINITY and soft < limit:
+        resource.setrlimit(resource.RLIMIT_NOFILE, (limit, hard))
 
 
 if __name__ == "__main__":

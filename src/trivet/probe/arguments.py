@@ -10,9 +10,9 @@ from typing import NoReturn
 
 from trivet.errors import InputError
 from trivet.probe.settings import ProbeSettings
-from trivet.probe.workloads import CONTRACTS, DEFAULT, contract_named
+from trivet.probe.workloads import CONTRACTS, DEFAULT, get_workload
 
-_NUMBERS = (
+_NUMERIC_OPTIONS = (
     ("rate", float, "requests per second, across all URLs"),
     ("duration", float, "seconds to run the load"),
     ("timeout", float, "request timeout in seconds, counted from the scheduled start"),
@@ -34,7 +34,7 @@ def parser() -> argparse.ArgumentParser:
     defaults = {entry.name: entry.default for entry in fields(ProbeSettings)}
     result = _Parser(prog="python -m trivet.probe", description=__doc__, allow_abbrev=False)
     result.add_argument("urls", nargs="+", metavar="URL", help="base URLs of the application, used round-robin")
-    for name, kind, text in _NUMBERS:
+    for name, kind, text in _NUMERIC_OPTIONS:
         result.add_argument(f"--{name}", type=kind, default=defaults[_attribute(name)], help=text)
     result.add_argument("--verify", default="", metavar="URL,…", help="URLs at which to verify the orders afterwards")
     result.add_argument("--host", help="Host header to send if the URLs are IP addresses")
@@ -51,7 +51,7 @@ def parser() -> argparse.ArgumentParser:
 
 def settings_from(parsed: argparse.Namespace) -> ProbeSettings:
     """Build the settings. Raise InputError if they are invalid."""
-    numbers = {_attribute(name): getattr(parsed, _attribute(name)) for name, _, _ in _NUMBERS}
+    numbers = {_attribute(name): getattr(parsed, _attribute(name)) for name, _, _ in _NUMERIC_OPTIONS}
     return ProbeSettings(
         urls=tuple(parsed.urls),
         verify_urls=tuple(url for url in parsed.verify.split(",") if url),
@@ -64,9 +64,9 @@ def settings_from(parsed: argparse.Namespace) -> ProbeSettings:
     )
 
 
-def arguments_of(settings: ProbeSettings) -> list[str]:
+def to_arguments(settings: ProbeSettings) -> list[str]:
     """Convert settings to arguments; the inverse of `settings_from`."""
-    arguments = [f"--{name}={getattr(settings, _attribute(name))}" for name, _, _ in _NUMBERS]
+    arguments = [f"--{name}={getattr(settings, _attribute(name))}" for name, _, _ in _NUMERIC_OPTIONS]
     arguments += [f"--verify={','.join(settings.verify_urls)}", f"--phase={settings.phase}"]
     arguments.append(f"--contract={settings.contract}")
     arguments.append("--weights=" + ",".join(f"{name}={weight}" for name, weight in settings.weights.items()))
@@ -89,12 +89,12 @@ def parse_weights(text: str) -> dict[str, float]:
     return weights
 
 
-def mix_of(text: str, contract: str) -> Mapping[str, float]:
+def resolve_mix(text: str, workload: str) -> Mapping[str, float]:
     """Resolve the name of a workload's mix, or explicit weights. Raise InputError if the text is neither."""
-    mixes = contract_named(contract).mixes
+    mixes = get_workload(workload).mixes
     if text and "=" not in text and text not in mixes:
         choices = " or ".join([*mixes, "weights such as home=10,product=30"])
-        raise InputError(f"workload {contract} has no mix {text!r}; use {choices}")
+        raise InputError(f"workload {workload} has no mix {text!r}; use {choices}")
     return mixes.get(text) or parse_weights(text)
 
 

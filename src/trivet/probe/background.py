@@ -14,9 +14,9 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any, Self
 
-from trivet.probe.arguments import arguments_of
+from trivet.probe.arguments import to_arguments
 from trivet.probe.errors import ProbeError
-from trivet.probe.report import Json, LiveFigures, ProbeReport
+from trivet.probe.report import Json, LiveStats, ProbeReport
 from trivet.probe.settings import ProbeSettings
 
 START_SECONDS = 30.0
@@ -39,9 +39,9 @@ class BackgroundProbe:
         self.events = events
         self._settings = settings
         self._process: subprocess.Popen[bytes] | None = None
-        self._words = events.with_suffix(".err")
+        self._stderr_path = events.with_suffix(".err")
         self._position = 0
-        self._live = LiveFigures(phase=settings.phase)
+        self._live = LiveStats(phase=settings.phase)
         self._started = False
         self._report: ProbeReport | None = None
 
@@ -56,9 +56,9 @@ class BackgroundProbe:
         self.events.parent.mkdir(parents=True, exist_ok=True)
         self.events.write_bytes(b"")
         command = [sys.executable, "-m", "trivet.probe", f"--events={self.events}", "--control"]
-        with self._words.open("wb") as stderr:
+        with self._stderr_path.open("wb") as stderr:
             self._process = subprocess.Popen(
-                [*command, *arguments_of(self._settings)],
+                [*command, *to_arguments(self._settings)],
                 stdin=subprocess.PIPE,
                 stdout=subprocess.DEVNULL,
                 stderr=stderr,
@@ -78,7 +78,7 @@ class BackgroundProbe:
         """Whether the process is running. It exits after the configured duration."""
         return self._process is not None and self._process.poll() is None
 
-    def live(self) -> LiveFigures:
+    def live(self) -> LiveStats:
         """Return the latest statistics, at most a second old. Never blocks."""
         self._read_events()
         return self._live
@@ -110,7 +110,7 @@ class BackgroundProbe:
         self._read_events()
         try:
             if self._report is None:
-                raise ProbeError(f"the probe exited without a report: {self._last_words()}")
+                raise ProbeError(f"the probe exited without a report: {self._last_error()}")
         finally:
             self._release()
         return self._report
@@ -133,7 +133,7 @@ class BackgroundProbe:
             if self._started:
                 return
             if ended or time.monotonic() > deadline:
-                raise ProbeError(f"the probe did not start: {self._last_words()}")
+                raise ProbeError(f"the probe did not start: {self._last_error()}")
             time.sleep(POLL_SECONDS)
 
     def _read_events(self) -> None:
@@ -143,15 +143,15 @@ class BackgroundProbe:
                 if not line.endswith(b"\n"):
                     break  # incomplete line: read it next time
                 self._position += len(line)
-                self._note(json.loads(line))
+                self._handle_event(json.loads(line))
 
-    def _note(self, event: Json) -> None:
+    def _handle_event(self, event: Json) -> None:
         values: dict[str, Any] = {name: value for name, value in event.items() if name != "event"}
         match event["event"]:
             case "started":
                 self._started = True
             case "live":
-                self._live = LiveFigures(**values)
+                self._live = LiveStats(**values)
             case "mark":
                 self._live = replace(self._live, phase=values["phase"])
             case "report":
@@ -163,8 +163,8 @@ class BackgroundProbe:
         with contextlib.suppress(BrokenPipeError):  # it may have exited after writing its report
             self._process.stdin.write(line.encode() + b"\n")
 
-    def _last_words(self) -> str:
-        output = self._words.read_text("utf-8", "replace").strip()
+    def _last_error(self) -> str:
+        output = self._stderr_path.read_text("utf-8", "replace").strip()
         return output.splitlines()[-1].removeprefix("probe: ") if output else "no message"
 
     def _kill(self) -> None:

@@ -10,8 +10,8 @@ from typing import Any
 from trivet.probe.report import ProbeReport
 from trivet.probe.settings import MAXIMUM_RATE, ProbeSettings
 
-GROWTH = 1.25
-P95_MS = 1000.0
+RATE_FACTOR = 1.25
+MAX_P95_MS = 1000.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,7 +35,7 @@ class Step:
     def of(cls, report: ProbeReport, seconds: float) -> Step:
         """Summarize the report of a run that lasted ``seconds``."""
         total, orders = report.total, report.orders.acknowledged if report.orders else 0
-        passed = report.ok and total.latency_ms.p95 <= P95_MS
+        passed = report.ok and total.latency_ms.p95 <= MAX_P95_MS
         hourly = round(orders * 3600 / seconds)
         return cls(report.rate, total.requests, total.failures, total.latency_ms.p95, hourly, report.own_lag_ms, passed)
 
@@ -74,15 +74,15 @@ class Capacity:
         }
 
 
-def climb(
-    settings: ProbeSettings, run: Callable[[ProbeSettings], ProbeReport | None], told: Callable[[Step], None]
+def ramp_up(
+    settings: ProbeSettings, run: Callable[[ProbeSettings], ProbeReport | None], on_step: Callable[[Step], None]
 ) -> tuple[Step, ...]:
     """Run the probe at increasing rates, starting from the settings' rate. `run` returns None if interrupted."""
     steps: list[Step] = []
     while (report := run(settings)) is not None:
         steps.append(Step.of(report, settings.duration))
-        told(steps[-1])
+        on_step(steps[-1])
         if not steps[-1].passed or settings.rate >= MAXIMUM_RATE:
             break
-        settings = replace(settings, rate=min(MAXIMUM_RATE, settings.rate * GROWTH), seed=settings.seed + 1)
+        settings = replace(settings, rate=min(MAXIMUM_RATE, settings.rate * RATE_FACTOR), seed=settings.seed + 1)
     return tuple(steps)

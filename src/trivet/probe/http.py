@@ -22,11 +22,11 @@ from trivet.probe.failures import FailureKind, RequestFailed
 MAXIMUM_HEAD_BYTES = 64 * 1024
 MAXIMUM_BODY_BYTES = 8 * 1024 * 1024
 TLS_SHUTDOWN_SECONDS = 2.0
-ANY_REQUEST = h11.Request(method="GET", target="/", headers=[("Host", "any")])
+PLACEHOLDER_REQUEST = h11.Request(method="GET", target="/", headers=[("Host", "any")])
 """h11 parses a response only after a request. This placeholder works for every method that the probe uses."""
 
 
-class Malformed(Exception):
+class MalformedResponse(Exception):
     """The data is not a valid HTTP/1.1 response, or exceeds this client's limits."""
 
 
@@ -105,7 +105,7 @@ class ResponseParser:
         self._status = 0
         self._body = bytearray()
         self._http = h11.Connection(h11.CLIENT, max_incomplete_event_size=MAXIMUM_HEAD_BYTES)
-        self._http.send(ANY_REQUEST)
+        self._http.send(PLACEHOLDER_REQUEST)
         self._http.send(h11.EndOfMessage())
 
     def feed(self, data: bytes) -> Response | None:
@@ -113,7 +113,7 @@ class ResponseParser:
         try:
             return self._advance(data) if data else None
         except h11.RemoteProtocolError as error:
-            raise Malformed(f"not an HTTP/1.1 response: {str(error)[:120]}") from None
+            raise MalformedResponse(f"not an HTTP/1.1 response: {str(error)[:120]}") from None
 
     def end(self) -> Response | None:
         """Handle the end of the stream. Return the response if that completes its body, otherwise None."""
@@ -126,19 +126,19 @@ class ResponseParser:
         self._http.receive_data(data)
         while isinstance(event := self._http.next_event(), h11.InformationalResponse | h11.Response | h11.Data):
             if isinstance(event, h11.Response):
-                self._take_head(event)
+                self._parse_head(event)
             elif isinstance(event, h11.Data):
                 self._body += event.data
             if max(len(self._body), int(self.head.get("content-length", 0))) > MAXIMUM_BODY_BYTES:
-                raise Malformed(f"body is larger than {MAXIMUM_BODY_BYTES} bytes")
+                raise MalformedResponse(f"body is larger than {MAXIMUM_BODY_BYTES} bytes")
         if not isinstance(event, h11.EndOfMessage):
             return None
         if self._http.trailing_data[0]:
-            raise Malformed("unexpected data after the end of the response")
+            raise MalformedResponse("unexpected data after the end of the response")
         reusable = self._http.their_state is h11.DONE and not closed
         return Response(self._status, self.head, tuple(self._cookies), bytes(self._body), reusable)
 
-    def _take_head(self, response: h11.Response) -> None:
+    def _parse_head(self, response: h11.Response) -> None:
         self._status = response.status_code
         for field in response.headers:
             name, value = (part.decode("latin-1") for part in field)
@@ -156,7 +156,7 @@ class Connection(asyncio.Protocol):
         """The node that started to respond to the last request, even if the response was never completed."""
         self._transport: asyncio.Transport | None = None
         self._parser: ResponseParser | None = None
-        self._answer: asyncio.Future[Response] | None = None
+        self._pending: asyncio.Future[Response] | None = None
 
     @classmethod
     async def open(cls, endpoint: Endpoint, timeout: float) -> Self:
@@ -186,7 +186,7 @@ class Connection(asyncio.Protocol):
     @property
     def usable(self) -> bool:
         """Whether a request can be sent: the connection is open and idle, and no unsolicited data has arrived."""
-        return self._transport is not None and not self._transport.is_closing() and self._answer is None
+        return self._transport is not None and not self._transport.is_closing() and self._pending is None
 
     async def exchange(self, request: bytes) -> Response:
         """Send `request` and wait for its response. Raises RequestFailed; the connection is then closed."""
@@ -194,16 +194,16 @@ class Connection(asyncio.Protocol):
         if transport is None or not self.usable:
             raise RuntimeError("the connection is not usable")
         self._parser = ResponseParser()
-        self._answer = asyncio.get_running_loop().create_future()
+        self._pending = asyncio.get_running_loop().create_future()
         self.node = None
         transport.write(request)
         try:
-            response = await self._answer
+            response = await self._pending
         except BaseException:
             transport.abort()
             raise
         finally:
-            self._answer = self._parser = None
+            self._pending = self._parser = None
         if not response.reusable:
             self.close()
         return response
@@ -224,7 +224,7 @@ class Connection(asyncio.Protocol):
             return
         try:
             response = self._parser.feed(data)
-        except Malformed as error:
+        except MalformedResponse as error:
             self._fail(FailureKind.BAD_BODY, str(error))
             return
         self.node = self._parser.head.get("x-node")
@@ -240,7 +240,7 @@ class Connection(asyncio.Protocol):
             return
         try:
             response = self._parser.end()
-        except Malformed as error:
+        except MalformedResponse as error:
             self._fail(FailureKind.BAD_BODY, str(error))
             return
         if response is not None:
@@ -251,13 +251,13 @@ class Connection(asyncio.Protocol):
 
     def _succeed(self, response: Response) -> None:
         self._parser = None
-        if self._answer is not None and not self._answer.done():
-            self._answer.set_result(response)
+        if self._pending is not None and not self._pending.done():
+            self._pending.set_result(response)
 
     def _fail(self, kind: FailureKind, detail: str) -> None:
         self._parser = None
-        if self._answer is not None and not self._answer.done():
-            self._answer.set_exception(RequestFailed(kind, detail))
+        if self._pending is not None and not self._pending.done():
+            self._pending.set_exception(RequestFailed(kind, detail))
 
 
 async def get_once(endpoint: Endpoint, target: str, headers: dict[str, str], timeout: float) -> Response:

@@ -7,12 +7,12 @@ import asyncio
 from collections import deque
 from collections.abc import Callable
 
-from trivet.probe.contract import Exchange, Journey, Session
 from trivet.probe.failures import FailureKind, RequestFailed
 from trivet.probe.http import Connection, Endpoint, Response
+from trivet.probe.workload import Exchange, Journey, Session
 
 
-class Visitor:
+class VirtualClient:
     """One client of one gateway address, with a session and at most one connection."""
 
     def __init__(self, endpoint: Endpoint, session: Session, keep_alive: bool, connect_timeout: float) -> None:
@@ -42,7 +42,7 @@ class Visitor:
     async def _send(self, exchange: Exchange, deadline: float) -> Response:
         if deadline <= asyncio.get_running_loop().time():
             raise RequestFailed(FailureKind.TIMEOUT, "timed out before it was sent: too many requests in flight")
-        connection = await self._connected(deadline)
+        connection = await self._ensure_connection(deadline)
         headers = dict(exchange.headers)
         if self.session.cookies:
             headers["Cookie"] = "; ".join(f"{name}={value}" for name, value in self.session.cookies.items())
@@ -60,7 +60,7 @@ class Visitor:
             connection.close()
         return response
 
-    async def _connected(self, deadline: float) -> Connection:
+    async def _ensure_connection(self, deadline: float) -> Connection:
         if self._connection is not None and self._connection.usable:
             # Yield twice: once to poll the socket, and once to run its callbacks. This detects an idle
             # connection that the server has closed before anything is sent on it.
@@ -76,7 +76,7 @@ class Visitor:
             self._connection.close()
 
 
-class VisitorPool:
+class ClientPool:
     """The clients of one gateway address and one connection mode (keep-alive or not).
 
     Clients are used round-robin, so each connection idles between requests like a browser's. If all are busy, a
@@ -97,11 +97,11 @@ class VisitorPool:
         self._connect_timeout = connect_timeout
         self._new_session = new_session
         self._journey = journey
-        self._regulars = tuple(self._newcomer() for _ in range(size))
-        self._idle = deque(self._regulars)
+        self._permanent = tuple(self._new_client() for _ in range(size))
+        self._idle = deque(self._permanent)
         self._goals_due = 0
 
-    def assign(self, operation: str) -> tuple[Visitor, str]:
+    def assign(self, operation: str) -> tuple[VirtualClient, str]:
         """Return a client and the operation that it should perform.
 
         A journey's goal needs a ready client. If there is none, the most advanced client takes a step instead, and the
@@ -122,29 +122,29 @@ class VisitorPool:
                 return client, journey.step
         return self._take(), journey.step
 
-    def release(self, visitor: Visitor) -> None:
+    def release(self, client: VirtualClient) -> None:
         """Return a client to the pool after its request, or close it if it is a surplus temporary one."""
-        if visitor in self._regulars or len(self._idle) < len(self._regulars):
-            self._idle.append(visitor)
+        if client in self._permanent or len(self._idle) < len(self._permanent):
+            self._idle.append(client)
         else:
-            visitor.close()
+            client.close()
 
     def close(self) -> None:
         """Close all connections. Those of temporary clients close when their request ends."""
-        for client in {*self._regulars, *self._idle}:
+        for client in {*self._permanent, *self._idle}:
             client.close()
 
-    def _take(self) -> Visitor:
+    def _take(self) -> VirtualClient:
         if self._idle:
             return self._idle.popleft()
-        return self._newcomer()
+        return self._new_client()
 
-    def _newcomer(self) -> Visitor:
-        return Visitor(self.endpoint, self._new_session(), self._keep_alive, self._connect_timeout)
+    def _new_client(self) -> VirtualClient:
+        return VirtualClient(self.endpoint, self._new_session(), self._keep_alive, self._connect_timeout)
 
-    def _take_first(self, wanted: Callable[[Session], bool]) -> Visitor | None:
+    def _take_first(self, predicate: Callable[[Session], bool]) -> VirtualClient | None:
         for client in self._idle:
-            if wanted(client.session):
+            if predicate(client.session):
                 self._idle.remove(client)
                 return client
         return None

@@ -11,21 +11,21 @@ from collections.abc import Callable, Coroutine
 from dataclasses import asdict
 from functools import partial
 
-from trivet.probe.contract import Application, Search
 from trivet.probe.errors import ProbeError
 from trivet.probe.failures import FailureKind, RequestFailed
 from trivet.probe.http import Endpoint
-from trivet.probe.load import VisitorPool
+from trivet.probe.load import ClientPool
 from trivet.probe.orders import AcknowledgedOrder
 from trivet.probe.recorder import Recorder, RequestOutcome
-from trivet.probe.report import Failure, Json, LiveFigures, Orders, ProbeReport, Second
+from trivet.probe.report import Failure, Json, LiveStats, Orders, ProbeReport, Second
 from trivet.probe.settings import ProbeSettings
 from trivet.probe.verify import OrderVerifier
-from trivet.probe.workloads import contract_named
+from trivet.probe.workload import Application, Discovery
+from trivet.probe.workloads import get_workload
 
 Listener = Callable[[Json], None]
 
-EMITTED_FAILURES = 10_000
+MAX_FAILURE_EVENTS = 10_000
 
 
 def _ignore(_event: Json) -> None:
@@ -41,7 +41,7 @@ class Probe:
 
     def __init__(self, settings: ProbeSettings, listener: Listener = _ignore) -> None:
         self._settings = settings
-        self._contract = contract_named(settings.contract)
+        self._workload = get_workload(settings.contract)
         self._listener = listener
         self._recorder = Recorder(settings.urls, settings.phase, settings.timeout)
         self._operations = random.Random(settings.seed)
@@ -57,7 +57,7 @@ class Probe:
         self._crash: BaseException | None = None
 
     @property
-    def live(self) -> LiveFigures:
+    def live(self) -> LiveStats:
         """The current statistics."""
         return self._recorder.live(self._now(), len(self._in_flight), self._state)
 
@@ -85,9 +85,9 @@ class Probe:
             ProbeError: the workload's application was not found at any URL.
         """
         endpoints = [await self._resolve(url) for url in self._settings.urls]
-        search = Search(endpoints, self._settings.timeout, self._settings.seed)
-        application = self._application = await self._contract.find(search)
-        pools = self._pools(endpoints, application)
+        search = Discovery(endpoints, self._settings.timeout, self._settings.seed)
+        application = self._application = await self._workload.find(search)
+        pools = self._create_pools(endpoints, application)
         self._next_pool = itertools.cycle(pools)
         self._start = asyncio.get_running_loop().time()
         self._recorder.begin()
@@ -123,12 +123,12 @@ class Probe:
         except OSError as error:
             raise ProbeError(f"cannot resolve the host name of {url}: {error}") from None
 
-    def _pools(self, endpoints: list[Endpoint], application: Application) -> list[VisitorPool]:
+    def _create_pools(self, endpoints: list[Endpoint], application: Application) -> list[ClientPool]:
         modes = [(endpoint, keep_alive) for keep_alive in (True, False) for endpoint in endpoints]
         size = max(1, round(self._settings.clients / len(modes)))
         timeout = self._settings.connect_timeout
         return [
-            VisitorPool(endpoint, keep_alive, size, timeout, application.new_session, self._contract.journey)
+            ClientPool(endpoint, keep_alive, size, timeout, application.new_session, self._workload.journey)
             for endpoint, keep_alive in modes
         ]
 
@@ -143,20 +143,20 @@ class Probe:
                 return
             self._lag = max(self._lag, self._now() - due)
             (operation,) = self._operations.choices(list(weights), list(weights.values()))
-            task = loop.create_task(self._one(due, self._recorder.phase, operation, next(self._next_pool)))
+            task = loop.create_task(self._send_request(due, self._recorder.phase, operation, next(self._next_pool)))
             self._in_flight.add(task)
-            task.add_done_callback(self._landed)
+            task.add_done_callback(self._on_request_done)
             self._sent += 1
         self._stopped.set()
 
-    def _landed(self, task: asyncio.Task[None]) -> None:
+    def _on_request_done(self, task: asyncio.Task[None]) -> None:
         self._in_flight.discard(task)
         if not task.cancelled() and (error := task.exception()) is not None:
             # This is a bug in the probe, not in the application. It must not count as a successful request.
             self._crash = self._crash or error
             self.hurry()
 
-    async def _one(self, due: float, phase: str, operation: str, pool: VisitorPool) -> None:
+    async def _send_request(self, due: float, phase: str, operation: str, pool: ClientPool) -> None:
         deadline = self._start + due + self._settings.timeout
         count = partial(self._count, url=pool.endpoint.url, phase=phase, due=due)
         # All requests have the same timeout and the semaphore is FIFO, so this wait also ends by the deadline.
@@ -200,11 +200,11 @@ class Probe:
         ended = self._now()
         self._cancel_timer()
         self._state = "draining"
-        await self._unless_hurried(self._answers())
+        await self._unless_hurried(self._wait_for_in_flight())
         self._cancel_in_flight()
         return ended
 
-    async def _answers(self) -> None:
+    async def _wait_for_in_flight(self) -> None:
         while self._in_flight:
             await asyncio.wait(self._in_flight)
 
@@ -212,9 +212,9 @@ class Probe:
         for task in self._in_flight:
             task.cancel()
 
-    async def _unless_hurried(self, waiting: Coroutine[None, None, None]) -> None:
+    async def _unless_hurried(self, coroutine: Coroutine[None, None, None]) -> None:
         """Await a coroutine, cancelling it if `hurry` is called."""
-        task, hurried = asyncio.create_task(waiting), asyncio.create_task(self._hurried.wait())
+        task, hurried = asyncio.create_task(coroutine), asyncio.create_task(self._hurried.wait())
         await asyncio.wait((task, hurried), return_when=asyncio.FIRST_COMPLETED)
         hurried.cancel()
         if not task.done():
@@ -223,7 +223,7 @@ class Probe:
             await task
 
     def _count_lost(self, verifier: OrderVerifier) -> None:
-        goal = self._contract.journey.goal if self._contract.journey else ""
+        goal = self._workload.journey.goal if self._workload.journey else ""
         for order, kind, detail in verifier.losses():
             outcome = RequestOutcome(goal, order.url, order.phase, order.due, order.due, None, kind, detail)
             self._emit_failure(self._recorder.add_late(outcome))
@@ -231,7 +231,7 @@ class Probe:
     def _report(self, ended: float, orders: Orders) -> ProbeReport:
         recorder = self._recorder
         return ProbeReport(
-            contract=self._contract.described,
+            contract=self._workload.described,
             started=recorder.started.isoformat(timespec="milliseconds"),
             seconds=round(ended, 3),
             rate=self._settings.rate,
@@ -244,7 +244,7 @@ class Probe:
             longest_gap=recorder.longest_gap,
             gateway_gaps=recorder.gateway_gaps,
             timeline=tuple(recorder.timeline),
-            orders=orders if self._contract.described.orders else None,
+            orders=orders if self._workload.described.orders else None,
             served_by=dict(recorder.served_by),
             own_lag_ms=round(self._lag * 1000, 3),
             unfinished=self._sent - recorder.total.requests,
@@ -269,7 +269,7 @@ class Probe:
             self._emit("second", **asdict(second))
 
     def _emit_failure(self, failure: Failure) -> None:
-        if self._recorder.total.failures.total() <= EMITTED_FAILURES:
+        if self._recorder.total.failures.total() <= MAX_FAILURE_EVENTS:
             self._emit("failure", **asdict(failure))
 
     def _emit(self, event: str, **values: object) -> None:

@@ -9,10 +9,10 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 
 from trivet.probe.failures import FailureKind
-from trivet.probe.figures import GapTracker, LatencyHistogram, nearest_rank
-from trivet.probe.report import Failure, Figures, Gap, Latency, LiveFigures, Mark, Second
+from trivet.probe.report import Failure, Gap, Latency, LiveStats, Mark, RequestStats, Second
+from trivet.probe.stats import GapTracker, LatencyHistogram, nearest_rank
 
-KEPT_FAILURES = 50
+MAX_REPORTED_FAILURES = 50
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,10 +39,10 @@ class _Group:
         self.failures: Counter[str] = Counter()
         self.latency = LatencyHistogram()
 
-    def figures(self) -> Figures:
+    def figures(self) -> RequestStats:
         p50, p90, p99 = (milliseconds(self.latency.percentile(percent)) for percent in (50, 90, 99))
         latency = Latency(p50, p90, p99, milliseconds(self.latency.maximum), milliseconds(self.latency.percentile(95)))
-        return Figures(self.requests, self.failures.total(), dict(self.failures), latency)
+        return RequestStats(self.requests, self.failures.total(), dict(self.failures), latency)
 
 
 @dataclass(slots=True)
@@ -56,7 +56,7 @@ class _OpenSecond:
 class Recorder:
     """Aggregates outcomes into the statistics of a report."""
 
-    def __init__(self, urls: Iterable[str], phase: str, patience: float) -> None:
+    def __init__(self, urls: Iterable[str], phase: str, timeout: float) -> None:
         """Every request is assumed to finish within `timeout` seconds of its scheduled start."""
         self.started = datetime.now(UTC)
         self.total = _Group()
@@ -67,7 +67,7 @@ class Recorder:
         self.served_by: Counter[str] = Counter()
         self.timeline: list[Second] = []
         self._open: dict[int, _OpenSecond] = {}
-        self._patience = patience
+        self._timeout = timeout
         self._gap = GapTracker()
         self._gaps = {url: GapTracker() for url in urls}
         self._recent: list[float] = []
@@ -116,7 +116,7 @@ class Recorder:
         """Update the live p99 and return the newly completed timeline entries. Call once a second."""
         self._recent_p99 = nearest_rank(sorted(self._recent), 99)
         self._recent.clear()
-        return self._close(now - self._patience - 1)
+        return self._close(now - self._timeout - 1)
 
     def finish(self, now: float) -> list[Second]:
         """Return the remaining timeline entries. Call after every request has been counted."""
@@ -124,8 +124,8 @@ class Recorder:
             gap.finish(now)
         return self._close(float("inf"))
 
-    def live(self, now: float, in_flight: int, state: str) -> LiveFigures:
-        return LiveFigures(
+    def live(self, now: float, in_flight: int, state: str) -> LiveStats:
+        return LiveStats(
             seconds=round(now, 1),
             requests=self.total.requests,
             failures=self.total.failures.total(),
@@ -159,7 +159,7 @@ class Recorder:
             node=outcome.node,
             phase=outcome.phase,
         )
-        if len(self.failures) < KEPT_FAILURES:
+        if len(self.failures) < MAX_REPORTED_FAILURES:
             self.failures.append(failure)
         return failure
 

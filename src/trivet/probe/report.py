@@ -21,7 +21,7 @@ class Latency:
 
 
 @dataclass(frozen=True, slots=True)
-class Figures:
+class RequestStats:
     """Counts and latencies for one group of requests."""
 
     requests: int
@@ -77,7 +77,7 @@ class Mark:
 
 
 @dataclass(frozen=True, slots=True)
-class Described:
+class WorkloadInfo:
     """The description of a run's workload.
 
     Attributes:
@@ -152,14 +152,14 @@ class ProbeReport:
         unfinished: requests that were still in flight when the run was aborted.
     """
 
-    contract: Described
+    contract: WorkloadInfo
     started: str
     seconds: float
     rate: float
     urls: tuple[str, ...]
-    total: Figures
-    kinds: dict[str, Figures]
-    phases: dict[str, Figures]
+    total: RequestStats
+    kinds: dict[str, RequestStats]
+    phases: dict[str, RequestStats]
     marks: tuple[Mark, ...]
     failures: tuple[Failure, ...]
     longest_gap: Gap
@@ -188,11 +188,11 @@ class ProbeReport:
         return cls(
             **{
                 **values,
-                "contract": Described.from_json(data["contract"]),
+                "contract": WorkloadInfo.from_json(data["contract"]),
                 "urls": tuple(data["urls"]),
-                "total": Figures.from_json(data["total"]),
-                "kinds": {name: Figures.from_json(value) for name, value in data["kinds"].items()},
-                "phases": {name: Figures.from_json(value) for name, value in data["phases"].items()},
+                "total": RequestStats.from_json(data["total"]),
+                "kinds": {name: RequestStats.from_json(value) for name, value in data["kinds"].items()},
+                "phases": {name: RequestStats.from_json(value) for name, value in data["phases"].items()},
                 "marks": tuple(Mark(**value) for value in data["marks"]),
                 "failures": tuple(Failure(**value) for value in data["failures"]),
                 "longest_gap": Gap(**data["longest_gap"]),
@@ -204,7 +204,7 @@ class ProbeReport:
 
 
 @dataclass(frozen=True, slots=True)
-class LiveFigures:
+class LiveStats:
     """Current statistics for a progress display. `p99_ms` covers the last second."""
 
     seconds: float = 0.0

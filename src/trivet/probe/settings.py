@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from urllib.parse import urlsplit
 
 from trivet.errors import InputError
-from trivet.probe.workloads import DEFAULT, contract_named
+from trivet.probe.workloads import DEFAULT, get_workload
 
 MAXIMUM_RATE = 2000.0
 MAXIMUM_DURATION = 24 * 3600.0
@@ -69,7 +69,7 @@ class ProbeSettings:
         _check_range("verify timeout", self.verify_timeout, 600)
         _check_range("number of clients", self.clients, self.max_in_flight)
         _check_range("limit of in-flight requests", self.max_in_flight, MAXIMUM_IN_FLIGHT)
-        known = contract_named(self.contract).weights
+        known = get_workload(self.contract).weights
         if unknown := [name for name in self.weights if name not in known]:
             names = ", ".join(known)
             raise InputError(f"workload {self.contract} has no operation {unknown[0]!r}; choose from {names}")
@@ -83,7 +83,7 @@ class ProbeSettings:
     @property
     def mix(self) -> Mapping[str, float]:
         """The weight of each operation."""
-        return self.weights or contract_named(self.contract).weights
+        return self.weights or get_workload(self.contract).weights
 
     @property
     def total(self) -> int:

@@ -7,14 +7,14 @@ import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from trivet.probe.contract import Application
 from trivet.probe.failures import FailureKind, RequestFailed
 from trivet.probe.http import Endpoint
 from trivet.probe.orders import AcknowledgedOrder
 from trivet.probe.report import NodeOrders, Orders
 from trivet.probe.settings import ProbeSettings
+from trivet.probe.workload import Application
 
-SECONDS_BETWEEN_LOOKS = 1.0
+POLL_SECONDS = 1.0
 
 Loss = tuple[AcknowledgedOrder, FailureKind, str]
 
@@ -58,10 +58,10 @@ class OrderVerifier:
         """Poll until no order is missing, to allow for replication lag."""
         deadline = asyncio.get_running_loop().time() + self._settings.verify_timeout
         while True:
-            self.listings = await asyncio.gather(*(self._look(listing.url) for listing in self.listings))
+            self.listings = await asyncio.gather(*(self._query_node(listing.url) for listing in self.listings))
             if self._complete or asyncio.get_running_loop().time() >= deadline:
                 return
-            await asyncio.sleep(SECONDS_BETWEEN_LOOKS)
+            await asyncio.sleep(POLL_SECONDS)
 
     def orders(self) -> Orders:
         """Summarize the last poll."""
@@ -73,7 +73,7 @@ class OrderVerifier:
             duplicates=sum(any(listing.duplicate(key) for listing in self.listings) for key in self._keys),
             unacknowledged=len(self._ledger.unacknowledged),
             verified=all(listing.error is None for listing in self.listings),
-            nodes=tuple(self._node(listing) for listing in self.listings),
+            nodes=tuple(self._summarize_node(listing) for listing in self.listings),
         )
 
     def losses(self) -> list[Loss]:
@@ -98,19 +98,19 @@ class OrderVerifier:
             for listing in self.listings
         )
 
-    def _node(self, look: NodeListing) -> NodeOrders:
+    def _summarize_node(self, listing: NodeListing) -> NodeOrders:
         acknowledged = self._ledger.acknowledged.values()
         return NodeOrders(
-            url=look.url,
-            found=sum(look.has_once(order) for order in acknowledged),
-            missing=tuple(sorted(order.number for order in acknowledged if look.missing(order))),
+            url=listing.url,
+            found=sum(listing.has_once(order) for order in acknowledged),
+            missing=tuple(sorted(order.number for order in acknowledged if listing.missing(order))),
             duplicates=tuple(
-                sorted(number for key in self._keys if look.duplicate(key) for number in look.numbers[key])
+                sorted(number for key in self._keys if listing.duplicate(key) for number in listing.numbers[key])
             ),
-            error=look.error,
+            error=listing.error,
         )
 
-    async def _look(self, url: str) -> NodeListing:
+    async def _query_node(self, url: str) -> NodeListing:
         numbers: dict[str, list[int]] = {}
         settings = self._settings
         try:

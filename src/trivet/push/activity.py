@@ -20,9 +20,9 @@ from trivet.node.health import formats
 from trivet.push.refs import Push
 
 RUNNING, DONE, REFUSED, FAILED = "running", "done", "refused", "failed"
-KEPT_VARIABLE = "TRIVET_ACTIVITY"
+ACTIVITY_VARIABLE = "TRIVET_ACTIVITY"
 """Signals to a command that it is already being recorded as an activity."""
-_OF_CONSOLE = ("what", "token", "request", "process")
+_CONSOLE_FIELDS = ("what", "token", "request", "process")
 
 
 @dataclass(slots=True)
@@ -90,7 +90,7 @@ class Activity:
         """Start a new activity."""
         directory.mkdir(parents=True, exist_ok=True, mode=0o700)
         now = time.time()
-        name = new_name(now)
+        name = new_activity_id(now)
         return cls(directory, Record(name, kind, project, **asdict(push), by=by, state=RUNNING, began=now), output)
 
     def line(self, text: str) -> None:
@@ -99,25 +99,25 @@ class Activity:
         self._log.flush()
         self._output(text)
 
-    def end(self, state: str, verdict: str) -> None:
+    def end(self, state: str, outcome: str) -> None:
         """Record the outcome and close the log."""
-        self.record.state, self.record.verdict, self.record.ended = state, verdict, time.time()
+        self.record.state, self.record.verdict, self.record.ended = state, outcome, time.time()
         save(self._directory, self.record)
         self._log.close()
 
 
-def new_name(now: float) -> str:
+def new_activity_id(now: float) -> str:
     """Return a new id for an activity that starts at ``now``."""
     return f"{time.strftime('%Y%m%d-%H%M%S', time.gmtime(now))}-{secrets.token_hex(2)}"
 
 
 def save(directory: Path, record: Record) -> None:
     """Write an activity's record. Omit empty console fields, which earlier versions of Trivet reject."""
-    stored = {key: value for key, value in asdict(record).items() if value or key not in _OF_CONSOLE}
+    stored = {key: value for key, value in asdict(record).items() if value or key not in _CONSOLE_FIELDS}
     replace_file(directory / f"{record.id}.json", json.dumps(stored, indent=2) + "\n")
 
 
-def names(directory: Path) -> list[str]:
+def activity_ids(directory: Path) -> list[str]:
     """Return the ids of all activities, newest first."""
     return sorted((path.stem for path in directory.glob("*.json")), reverse=True)
 
@@ -125,19 +125,19 @@ def names(directory: Path) -> list[str]:
 def find(directory: Path, name: str) -> Record | None:
     """Return an activity by id, or None. The id may be untrusted input."""
     path = directory / f"{name}.json"
-    return _current(path) if re.fullmatch(r"[0-9a-z-]{1,64}", name) and path.is_file() else None
+    return _read_current(path) if re.fullmatch(r"[0-9a-z-]{1,64}", name) and path.is_file() else None
 
 
 def activities(directory: Path, environment: str = "") -> list[Record]:
     """Return the activities, newest first, optionally of one environment. A killed one is reported as failed."""
-    records = (_current(directory / f"{name}.json") for name in names(directory))
+    records = (_read_current(directory / f"{name}.json") for name in activity_ids(directory))
     # An unreadable record has no environment and could belong to any.
     return [record for record in records if not environment or record.environment in (environment, "")]
 
 
-def _current(path: Path) -> Record:
+def _read_current(path: Path) -> Record:
     record = _read(path)
-    if record.state == RUNNING and not _is_held(path.with_suffix(".log")):
+    if record.state == RUNNING and not _is_locked(path.with_suffix(".log")):
         # Read it again: it may have finished normally since the first read.
         record = _read(path)
         if record.state == RUNNING:
@@ -156,7 +156,7 @@ def _read(path: Path) -> Record:
         return Record(path.stem, "", "", "", "", "", "", "", FAILED, started_at, verdict=outcome)
 
 
-def _is_held(log: Path) -> bool:
+def _is_locked(log: Path) -> bool:
     """Return whether the activity's process is alive, which is when it holds the lock on its log."""
     try:
         descriptor = os.open(log, os.O_RDONLY | os.O_CLOEXEC)
@@ -171,9 +171,9 @@ def _is_held(log: Path) -> bool:
     return False
 
 
-def log_of(directory: Path, name: str) -> str:
+def read_log(directory: Path, name: str) -> str:
     """Return an activity's log, or raise an InputError."""
-    if name not in names(directory):
+    if name not in activity_ids(directory):
         raise InputError(f"there is no activity {name}", "trivet activity list")
     return (directory / f"{name}.log").read_text(encoding="utf-8")
 

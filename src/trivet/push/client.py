@@ -7,10 +7,10 @@ import os
 import select
 from pathlib import Path
 
-from trivet.text import visible
+from trivet.text import escape_controls
 
-PATIENCE_SECONDS = 60.0
-SERVER = "sshd"
+WRITE_TIMEOUT_SECONDS = 60.0
+SSH_SERVER = "sshd"
 
 
 class Client:
@@ -22,23 +22,23 @@ class Client:
 
     def __init__(self, descriptor: int = 2) -> None:
         self._descriptor = descriptor
-        self._connected = _comes_from_server()
+        self._connected = _has_sshd_ancestor()
 
     def write(self, line: str) -> None:
         """Send a line with control characters escaped. Raise an OSError if the client is gone or stops reading."""
-        if self._connected and not _comes_from_server():
+        if self._connected and not _has_sshd_ancestor():
             raise ConnectionError("the client has disconnected")
-        remaining = f"{visible(line)}\n".encode()
+        remaining = f"{escape_controls(line)}\n".encode()
         poller = select.poll()
         poller.register(self._descriptor, select.POLLOUT)
         while remaining:
-            if not poller.poll(PATIENCE_SECONDS * 1000):
+            if not poller.poll(WRITE_TIMEOUT_SECONDS * 1000):
                 raise TimeoutError("the client is not reading")
             # A writable pipe accepts PIPE_BUF bytes without blocking (pipe(7)).
             remaining = remaining[os.write(self._descriptor, remaining[: select.PIPE_BUF]) :]
 
 
-def _comes_from_server() -> bool:
+def _has_sshd_ancestor() -> bool:
     """Return whether sshd is an ancestor of this process. When sshd exits, its children are reparented to pid 1."""
     pid = os.getppid()
     while pid > 1:
@@ -48,7 +48,7 @@ def _comes_from_server() -> bool:
             return False
         # proc_pid_stat(5): pid (name) state parent …; the name may contain spaces.
         head, _, tail = text.rpartition(")")
-        if head.partition("(")[2].startswith(SERVER):
+        if head.partition("(")[2].startswith(SSH_SERVER):
             return True
         pid = int(tail.split()[1])
     return False

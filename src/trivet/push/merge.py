@@ -14,19 +14,19 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 
 from trivet.errors import ChangeHalted, InputError
-from trivet.model.roles import PERSON_VARIABLE, to_variable
+from trivet.model.roles import USER_VARIABLE, encode_user
 from trivet.push.refs import BRANCH
 
 GIT_SECONDS = 120.0
 SHOWN_COMMITS = 50
 PATH = "/usr/local/bin:/usr/bin:/bin"
-FOLLOWED = "refs/origin/"
+UPSTREAM_REFS = "refs/origin/"
 """The last fetched branches of the upstream repository. Hidden from clients."""
-ADDRESS = "trivet.invalid"
+EMAIL_DOMAIN = "trivet.invalid"
 """The email domain for merge commits, because Git requires an address."""
-_TOLD = re.compile(r"remote: ?(.*?)\s*")
+_REMOTE_LINE = re.compile(r"remote: ?(.*?)\s*")
 
-Say = Callable[[str], None]
+LineCallback = Callable[[str], None]
 
 
 class Branches:
@@ -37,11 +37,11 @@ class Branches:
         variables: Extra environment variables for Git.
     """
 
-    def __init__(self, repository: Path, person: str, variables: Mapping[str, str] | None = None) -> None:
+    def __init__(self, repository: Path, user: str, variables: Mapping[str, str] | None = None) -> None:
         if not repository.is_dir():
             raise InputError(f"this machine has no repository {repository}", "trivet converge ENV, on the controller")
         self._repository = repository
-        self._person = person
+        self._user = user
         self._variables = variables or {}
 
     def commit(self, branch: str) -> str | None:
@@ -51,60 +51,60 @@ class Branches:
 
     def refs(self) -> dict[str, str]:
         """Return the object id of every ref, by its full name."""
-        lines = self._must("for-each-ref", "--format=%(refname) %(objectname)").splitlines()
+        lines = self._git_output("for-each-ref", "--format=%(refname) %(objectname)").splitlines()
         return dict(line.split(" ", 1) for line in lines)
 
     def ahead(self, source: str, target: str) -> list[tuple[str, str]]:
         """Return the id and subject of the newest commits that a merge would add to ``target``."""
-        revision_range = f"{self._there(target)}..{self._there(source)}"
-        output = self._must(
+        revision_range = f"{self._require_commit(target)}..{self._require_commit(source)}"
+        output = self._git_output(
             "log", f"--max-count={SHOWN_COMMITS}", "--abbrev=16", "--format=%h %<(120,trunc)%s", "-z", revision_range
         )
         return [
             (name, subject.strip()) for name, _, subject in (line.partition(" ") for line in output.split("\0")) if name
         ]
 
-    def begin(self, branch: str, at: str) -> bool:
+    def begin(self, branch: str, start: str) -> bool:
         """Create a branch from the branch ``start``. Return False if it exists already, or if ``start`` does not."""
-        commit = self.commit(at)
+        commit = self.commit(start)
         if commit is None or self.commit(branch) is not None:
             return False
-        self._must("update-ref", f"{BRANCH}{branch}", commit, "")
+        self._git_output("update-ref", f"{BRANCH}{branch}", commit, "")
         return True
 
-    def merge(self, source: str, target: str, say: Say) -> str:
+    def merge(self, source: str, target: str, on_line: LineCallback) -> str:
         """Merge ``source`` into ``target``, by fast-forward if possible, and deploy it. Return the new commit.
 
         Raises:
             InputError: A branch does not exist, there is nothing to merge, or there are conflicts.
             ChangeHalted: The push was refused or failed.
         """
-        theirs, ours = self._there(source), self._there(target)
-        if self._is_within(theirs, ours):
+        theirs, ours = self._require_commit(source), self._require_commit(target)
+        if self._is_ancestor(theirs, ours):
             raise InputError(f"nothing to merge: {target} already contains {source}")
-        commit = theirs if self._is_within(ours, theirs) else self._merged(source, theirs, target, ours)
-        if not self._pushed(f"{commit}:{BRANCH}{target}", say):
+        commit = theirs if self._is_ancestor(ours, theirs) else self._create_merge_commit(source, theirs, target, ours)
+        if not self._push(f"{commit}:{BRANCH}{target}", on_line):
             raise ChangeHalted(
                 f"{source} was not merged into {target}: see the log of the push", "trivet activity list"
             )
         return commit
 
-    def follow(self, origin: str, branch: str, say: Say) -> bool:
+    def follow(self, origin: str, branch: str, on_line: LineCallback) -> bool:
         """Fetch a branch from the upstream repository and deploy it. Return whether the deploy succeeded.
 
         Raises:
             InputError: The fetch failed.
         """
-        tracking_ref = f"{FOLLOWED}{branch}"
+        tracking_ref = f"{UPSTREAM_REFS}{branch}"
         fetch = ("-c", "fetch.fsckObjects=true", "fetch", "--quiet", "--no-tags", "--no-write-fetch-head")
-        self._must(*fetch, "--end-of-options", origin, f"+{BRANCH}{branch}:{tracking_ref}")
-        return self._pushed(f"+{tracking_ref}:{BRANCH}{branch}", say)
+        self._git_output(*fetch, "--end-of-options", origin, f"+{BRANCH}{branch}:{tracking_ref}")
+        return self._push(f"+{tracking_ref}:{BRANCH}{branch}", on_line)
 
-    def _pushed(self, what: str, say: Say) -> bool:
+    def _push(self, refspec: str, on_line: LineCallback) -> bool:
         """Push to this same repository, which triggers the deploy hook. Return whether the push was accepted."""
-        arguments = ["push", "--porcelain", ".", what]
+        arguments = ["push", "--porcelain", ".", refspec]
         with subprocess.Popen(
-            self._words(*arguments),
+            self._git_argv(*arguments),
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.PIPE,
@@ -112,19 +112,19 @@ class Branches:
         ) as push:
             assert push.stderr is not None
             for line in push.stderr:
-                if match := _TOLD.fullmatch(line.rstrip("\n")):
-                    say(match[1])
+                if match := _REMOTE_LINE.fullmatch(line.rstrip("\n")):
+                    on_line(match[1])
         return push.returncode == 0
 
-    def _there(self, branch: str) -> str:
+    def _require_commit(self, branch: str) -> str:
         if (commit := self.commit(branch)) is None:
             raise InputError(f"{self._repository.name} has no branch {branch}", f"git push trivet {branch}")
         return commit
 
-    def _is_within(self, one: str, other: str) -> bool:
-        return self._git("merge-base", "--is-ancestor", one, other).returncode == 0
+    def _is_ancestor(self, ancestor: str, descendant: str) -> bool:
+        return self._git("merge-base", "--is-ancestor", ancestor, descendant).returncode == 0
 
-    def _merged(self, source: str, theirs: str, target: str, ours: str) -> str:
+    def _create_merge_commit(self, source: str, theirs: str, target: str, ours: str) -> str:
         """Create a merge commit without updating any branch (git-merge-tree(1))."""
         completed = self._git("merge-tree", "--write-tree", "--name-only", "--no-messages", ours, theirs)
         tree, *files = completed.stdout.splitlines() or [""]
@@ -136,9 +136,9 @@ class Branches:
         if completed.returncode != 0:
             raise InputError(f"{source} cannot be merged into {target}: {completed.stderr.strip()}")
         message = f"Merge branch '{source}' into {target}"
-        return self._must("commit-tree", tree, "-p", ours, "-p", theirs, "-m", message).strip()
+        return self._git_output("commit-tree", tree, "-p", ours, "-p", theirs, "-m", message).strip()
 
-    def _must(self, *words: str) -> str:
+    def _git_output(self, *words: str) -> str:
         completed = self._git(*words)
         if completed.returncode != 0:
             subcommand = next(word for word in words if word.replace("-", "").isalpha() and not word.startswith("-"))
@@ -147,7 +147,7 @@ class Branches:
 
     def _git(self, *words: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
-            self._words(*words),
+            self._git_argv(*words),
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
@@ -156,15 +156,15 @@ class Branches:
             check=False,
         )
 
-    def _words(self, *words: str) -> list[str]:
+    def _git_argv(self, *words: str) -> list[str]:
         identity = {
-            f"GIT_{role}_{key}": value for role in ("AUTHOR", "COMMITTER") for key, value in self._names().items()
+            f"GIT_{role}_{key}": value for role in ("AUTHOR", "COMMITTER") for key, value in self._identity().items()
         }
         environment = {
             "PATH": PATH,
             "HOME": "/",
             "LANG": "C.UTF-8",
-            PERSON_VARIABLE: to_variable(self._person),
+            USER_VARIABLE: encode_user(self._user),
             **identity,
             **self._variables,
         }
@@ -173,5 +173,5 @@ class Branches:
         become = [] if owner == os.geteuid() else ["runuser", "-u", pwd.getpwuid(owner).pw_name, "--"]
         return [*become, "env", "-i", *variables, "git", "-C", str(self._repository), *words]
 
-    def _names(self) -> dict[str, str]:
-        return {"NAME": self._person, "EMAIL": self._person if "@" in self._person else f"{self._person}@{ADDRESS}"}
+    def _identity(self) -> dict[str, str]:
+        return {"NAME": self._user, "EMAIL": self._user if "@" in self._user else f"{self._user}@{EMAIL_DOMAIN}"}

@@ -9,18 +9,18 @@ from trivet.changes.deploy import DeployStep
 from trivet.changes.run.events import Event, LeaseEvent, Noted, Progressed, Replanned, StepStarted
 from trivet.release.project import Project
 from trivet.release.project.application import Application
-from trivet.release.runtime.routes import concrete
+from trivet.release.runtime.routes import environment_routes
 
-HOOKS = (DeployStep.STATIC, DeployStep.HOOK, DeployStep.POST_DEPLOY)
+HOOK_STEPS = (DeployStep.STATIC, DeployStep.HOOK, DeployStep.POST_DEPLOY)
 
 
-class Deploying:
+class DeployLogger:
     """A listener that writes a deploy's events to the push log."""
 
-    def __init__(self, application: str, say: Callable[[str], None]) -> None:
-        self._say = say
+    def __init__(self, application: str, on_line: Callable[[str], None]) -> None:
+        self._on_line = on_line
         self._step = ""
-        self._words = {
+        self._step_messages = {
             DeployStep.SHIP: "Preparing deployment",
             DeployStep.STATIC: "Preparing static content",
             DeployStep.EXTEND: "Extending the database",
@@ -35,18 +35,18 @@ class Deploying:
         match event:
             case StepStarted():
                 self._step = event.step
-                if event.step in self._words:
-                    self._say(f"  {self._words[DeployStep(event.step)]}")
+                if event.step in self._step_messages:
+                    self._on_line(f"  {self._step_messages[DeployStep(event.step)]}")
             case Progressed():
                 # Hook output comes from the application, so it gets no node prefix.
-                self._say(f"    {event.text}" if self._step in HOOKS else f"    {event.node}: {event.text}")
+                self._on_line(f"    {event.text}" if self._step in HOOK_STEPS else f"    {event.node}: {event.text}")
             case Noted() | LeaseEvent():
-                self._say(f"  {event.text}")
+                self._on_line(f"  {event.text}")
             case Replanned():
-                self._say(f"  {event.reason}")
+                self._on_line(f"  {event.reason}")
 
 
-def configuration(project: Project, applications: Sequence[Application]) -> Iterator[str]:
+def configuration_lines(project: Project, applications: Sequence[Application]) -> Iterator[str]:
     """Yield the log section that lists the environment's applications and services."""
     yield "  Environment configuration"
     for application in applications:
@@ -59,10 +59,10 @@ def _disk(megabytes: int | None) -> str:
     return f", disk: {megabytes}" if megabytes else ""
 
 
-def routes(project: Project, domains: Sequence[str], environment: str) -> Iterator[str]:
+def route_lines(project: Project, domains: Sequence[str], environment: str) -> Iterator[str]:
     """Yield the log section that lists the environment's routes."""
     yield "  Environment routes"
-    for route in concrete(project, domains, environment):
+    for route in environment_routes(project, domains, environment):
         if route.type == "redirect":
             yield f"    {route.url} redirects to {route.to}"
         else:

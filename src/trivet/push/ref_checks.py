@@ -20,28 +20,28 @@ from trivet.push.refs import BRANCH, Ref
 
 SHALLOW = "shallow_*"
 """Temporary files in which Git lists the commits whose parents the pushing client does not have."""
-APART_SECONDS = 5
+MAX_CREATION_GAP_SECONDS = 5
 """The maximum time between that file and the quarantine directory, which Git creates right after it."""
 _COMMIT = re.compile(r"[0-9a-f]{40,64}")
 
 
-def refuse(place: Path, refs: Collection[Ref], quarantine: str) -> None:
+def check_refs(bare_repository: Path, refs: Collection[Ref], quarantine: str) -> None:
     """Raise an InputError for conflicting ref names, a branch that is not at a commit, or a shallow history.
 
     Args:
         bare_repository: The project's repository.
         quarantine: The directory with the pushed objects, as Git passes it to the hook; empty if there is none.
     """
-    existing = Branches(place, "").refs()
+    existing = Branches(bare_repository, "").refs()
     # Git applies deletions first, so a single push can rename a branch.
     remaining = existing.keys() - {ref.name for ref in refs if ref.deleted}
-    refuse_names([ref.name for ref in refs if ref.created and not ref.deleted], remaining)
+    check_ref_names([ref.name for ref in refs if ref.created and not ref.deleted], remaining)
     updates = [ref for ref in refs if not ref.deleted]
-    boundary = _cut(place, quarantine)
-    with repository.opened(place, quarantine) as objects:
+    boundary = _shallow_boundary(bare_repository, quarantine)
+    with repository.open_objects(bare_repository, quarantine) as objects:
         for ref in updates:
-            _refuse_no_commit(objects, ref)
-        if boundary and _misses(objects, [ref.new for ref in updates], existing.values(), boundary):
+            _check_is_commit(objects, ref)
+        if boundary and _is_history_incomplete(objects, [ref.new for ref in updates], existing.values(), boundary):
             raise InputError(
                 "cannot push from a shallow clone: Git rejects the incomplete history",
                 "git fetch --unshallow, and push again; in CI, fetch the full history: "
@@ -49,11 +49,11 @@ def refuse(place: Path, refs: Collection[Ref], quarantine: str) -> None:
             )
 
 
-def refuse_names(new: Iterable[str], there: Iterable[str]) -> None:
+def check_ref_names(new: Iterable[str], existing: Iterable[str]) -> None:
     """Reject a new ref whose name is a directory of another ref, or the reverse. Git stores each ref as a file."""
     names = sorted({*new})
     for name in names:
-        for other in (*sorted(there), *names):
+        for other in (*sorted(existing), *names):
             if f"{other}/".startswith(f"{name}/") != f"{name}/".startswith(f"{other}/"):
                 branch, other_branch = name.removeprefix(BRANCH), other.removeprefix(BRANCH)
                 raise InputError(
@@ -62,9 +62,9 @@ def refuse_names(new: Iterable[str], there: Iterable[str]) -> None:
                 )
 
 
-def _refuse_no_commit(objects: Path, ref: Ref) -> None:
+def _check_is_commit(objects: Path, ref: Ref) -> None:
     """Reject a branch that points to anything but a commit, such as an annotated tag, although it could be built."""
-    if ref.name.startswith(BRANCH) and (kind := repository.kind(objects, ref.new)) != "commit":
+    if ref.name.startswith(BRANCH) and (kind := repository.object_type(objects, ref.new)) != "commit":
         branch = ref.name.removeprefix(BRANCH)
         raise InputError(
             f"{branch} would point to a {kind}, but a branch must point to a commit",
@@ -72,7 +72,7 @@ def _refuse_no_commit(objects: Path, ref: Ref) -> None:
         )
 
 
-def _cut(place: Path, quarantine: str) -> set[str]:
+def _shallow_boundary(bare_repository: Path, quarantine: str) -> set[str]:
     """Return the client's shallow boundary commits, ignoring the files of concurrent or killed pushes."""
     if not quarantine:
         return set()
@@ -81,19 +81,21 @@ def _cut(place: Path, quarantine: str) -> set[str]:
     ).stdout
     created_at = int(output) if output.strip().isdecimal() else 0
     commits: set[str] = set()
-    for path in place.glob(SHALLOW):
+    for path in bare_repository.glob(SHALLOW):
         # A concurrent push deletes its file when it ends.
         with suppress(FileNotFoundError):
             status = path.lstat()
-            if stat.S_ISREG(status.st_mode) and not (created_at and abs(status.st_mtime - created_at) > APART_SECONDS):
+            if stat.S_ISREG(status.st_mode) and not (
+                created_at and abs(status.st_mtime - created_at) > MAX_CREATION_GAP_SECONDS
+            ):
                 commits.update(_COMMIT.findall(path.read_text(encoding="ascii", errors="replace")))
     return commits
 
 
-def _misses(objects: Path, wanted: Iterable[str], there: Iterable[str], cut: set[str]) -> bool:
+def _is_history_incomplete(objects: Path, pushed: Iterable[str], existing: Iterable[str], boundary: set[str]) -> bool:
     """Return whether the pushed history includes a shallow boundary commit that no existing ref contains."""
     try:
-        return not cut.isdisjoint(repository.brought(objects, wanted, there))
+        return not boundary.isdisjoint(repository.new_commits(objects, pushed, existing))
     except InputError:
         # A parent commit is missing.
         return True

@@ -49,7 +49,7 @@ class Push:
     new: str
 
 
-def refs_of(lines: Iterable[str]) -> tuple[Ref, ...]:
+def parse_refs(lines: Iterable[str]) -> tuple[Ref, ...]:
     """Parse the input of the ``pre-receive`` hook."""
     refs = []
     for line in lines:
@@ -60,7 +60,7 @@ def refs_of(lines: Iterable[str]) -> tuple[Ref, ...]:
     return tuple(refs)
 
 
-def push_of(refs: Iterable[Ref], project: Project) -> Push | None:
+def resolve_push(refs: Iterable[Ref], project: Project) -> Push | None:
     """Return the update to deploy, or None if there is none, as when only tags are pushed.
 
     A push may deploy to only one environment. Git accepts or rejects its refs together, so if a second deploy failed,
@@ -69,14 +69,14 @@ def push_of(refs: Iterable[Ref], project: Project) -> Push | None:
     Raises:
         InputError: A branch has no environment, a mapped branch would be deleted, or two branches would deploy.
     """
-    pushes = [push for ref in refs if (push := _push(ref, project)) is not None]
+    pushes = [push for ref in refs if (push := _resolve_ref(ref, project)) is not None]
     if len(pushes) > 1:
         names = " and ".join(push.branch for push in pushes)
         raise InputError(f"{names} deploy to different environments: push one at a time")
     return pushes[0] if pushes else None
 
 
-def _push(ref: Ref, project: Project) -> Push | None:
+def _resolve_ref(ref: Ref, project: Project) -> Push | None:
     if ref.name.startswith(TAG):
         return None
     branch = ref.name.removeprefix(BRANCH)
@@ -88,10 +88,10 @@ def _push(ref: Ref, project: Project) -> Push | None:
     if environment is None and project.integration and ref.name.startswith(BRANCH):
         environment = environment_id(project.name, branch)
     if environment is None:
-        raise InputError(f"{branch} is not mapped to an environment; {mapping(project)}")
+        raise InputError(f"{branch} is not mapped to an environment; {describe_branches(project)}")
     return Push(branch, environment, "" if ref.created else ref.old, ref.new)
 
 
-def mapping(project: Project) -> str:
+def describe_branches(project: Project) -> str:
     """Describe which branch deploys to which environment."""
     return ", ".join(f"{branch} deploys to {environment}" for branch, environment in project.branches.items())

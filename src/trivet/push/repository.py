@@ -20,7 +20,7 @@ ALTERNATES = "GIT_ALTERNATE_OBJECT_DIRECTORIES"
 GIT_SECONDS = 120.0
 
 
-def folders_of(repository: Path, quarantine: str) -> tuple[Path, ...]:
+def object_directories(repository: Path, quarantine: str) -> tuple[Path, ...]:
     """Return the object directories of a push.
 
     Args:
@@ -37,12 +37,12 @@ def folders_of(repository: Path, quarantine: str) -> tuple[Path, ...]:
 
 
 @contextmanager
-def opened(repository: Path, quarantine: str) -> Iterator[Path]:
+def open_objects(repository: Path, quarantine: str) -> Iterator[Path]:
     """Yield a temporary repository with access to the objects of a push.
 
     Meanwhile GIT_ALTERNATE_OBJECT_DIRECTORIES is set in this process, and must be passed on to Git.
     """
-    directories = folders_of(repository, quarantine)
+    directories = object_directories(repository, quarantine)
     if any(":" in str(directory) or '"' in str(directory) for directory in directories):
         raise InputError(f"the path {repository} contains a character that Git cannot handle")
     previous = os.environ.get(ALTERNATES)
@@ -59,31 +59,31 @@ def opened(repository: Path, quarantine: str) -> Iterator[Path]:
                 os.environ[ALTERNATES] = previous
 
 
-def commits(repository: Path, old: str, new: str) -> int:
+def count_commits(repository: Path, old: str, new: str) -> int:
     """Count the commits between ``old``, which is empty for a new branch, and ``new``."""
     known = [f"^{old}"] if old else []
     return int(_git(["rev-list", "--count", "--end-of-options", new, *known], repository).strip())
 
 
-def kind(repository: Path, name: str) -> str:
+def object_type(repository: Path, name: str) -> str:
     """Return an object's type: commit, tag, tree or blob."""
     return _git(["cat-file", "-t", name], repository).strip()
 
 
-def brought(repository: Path, new: Iterable[str], known: Iterable[str]) -> set[str]:
+def new_commits(repository: Path, new: Iterable[str], known: Iterable[str]) -> set[str]:
     """Return the commits reachable from ``new`` but not from ``known``. Raise an InputError for a missing parent."""
     revisions = "".join([*(f"{name}\n" for name in new), *(f"^{name}\n" for name in known)])
     return set(_git(["rev-list", "--ignore-missing", "--stdin"], repository, revisions).split())
 
 
-def _git(arguments: list[str], directory: Path, said: str = "") -> str:
+def _git(arguments: list[str], directory: Path, stdin: str = "") -> str:
     # Drop the hook's other GIT_* variables: Git 2.47 refuses `init` inside a quarantine.
     variables = {name: value for name, value in os.environ.items() if name == ALTERNATES or not name.startswith("GIT_")}
     completed = subprocess.run(
         ["git", *arguments],
         cwd=directory,
         env={**variables, "GIT_CONFIG_NOSYSTEM": "1", "LC_ALL": "C"},
-        input=said,
+        input=stdin,
         capture_output=True,
         text=True,
         timeout=GIT_SECONDS,

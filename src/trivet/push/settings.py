@@ -10,15 +10,15 @@ from pathlib import Path
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.model.grid import ALONE, Machines
-from trivet.model.roles import Administrator, Roles, role_of, suffices
+from trivet.model.grid import SINGLE_MACHINE, Machines
+from trivet.model.roles import Administrator, Roles, includes_role, role_of
 from trivet.node.health import formats
 
 FILE = Path("/etc/trivet/projects.json")
 REPOSITORIES = Path("/srv/trivet/git")
 ACTIVITIES = Path("/srv/trivet/activities")
 DOMAIN = "integration.internal"
-CONVERGE = "trivet converge ENV, on the controller"
+CONVERGE_HINT = "trivet converge ENV, on the controller"
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,16 +45,16 @@ class Project:
         """Its bare repository."""
         return REPOSITORIES / f"{self.name}.git"
 
-    def need(self, person: str, role: str, branch: str) -> None:
+    def require_role(self, user: str, role: str, branch: str) -> None:
         """Raise an InputError unless the user has at least ``role`` on the branch, or is an administrator."""
-        if isinstance(person, Administrator):
+        if isinstance(user, Administrator):
             return
-        if person not in self.pushers:
-            raise InputError(f"{person} has no project {self.name}")
-        actual_role = role_of(self.roles, person, branch)
-        if not suffices(actual_role, role):
+        if user not in self.pushers:
+            raise InputError(f"{user} has no project {self.name}")
+        actual_role = role_of(self.roles, user, branch)
+        if not includes_role(actual_role, role):
             raise InputError(
-                f"{person} has the role {actual_role} on {branch}, but this requires {role}",
+                f"{user} has the role {actual_role} on {branch}, but this requires {role}",
                 "ask an admin of the project",
             )
 
@@ -88,7 +88,7 @@ class Settings:
     projects: Mapping[str, Project]
     queue_seconds: float
     domain: str = DOMAIN
-    machines: Machines = ALONE
+    machines: Machines = SINGLE_MACHINE
     console: str = ""
     approval: bool = False
     openid: OpenId | None = None
@@ -115,13 +115,13 @@ def read_settings(file: Path = FILE) -> Settings:
             )
             for name, item in raw["projects"].items()
         }
-        machines = _machines(raw["machines"]) if "machines" in raw else ALONE
+        machines = _machines(raw["machines"]) if "machines" in raw else SINGLE_MACHINE
         domain, console = str(raw.get("domain") or DOMAIN), str(raw.get("console") or "")
         openid = OpenId(**formats.known_keys(OpenId, raw["openid"])) if raw.get("openid", {}).get("issuer") else None
         approval = raw.get("approval") is True
         return Settings(projects, float(raw["queue_seconds"]), domain, machines, console, approval, openid)
     except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
-        raise InputError(f"{file} cannot be read: {error}", CONVERGE) from error
+        raise InputError(f"{file} cannot be read: {error}", CONVERGE_HINT) from error
 
 
 def _machines(raw: Mapping[str, Any]) -> Machines:

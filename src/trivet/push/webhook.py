@@ -25,12 +25,12 @@ from trivet.push.merge import Branches
 from trivet.push.refs import BRANCH
 from trivet.push.settings import Project, read_settings
 
-FOLDER = Path("/etc/trivet/webhook")
+SECRETS_DIRECTORY = Path("/etc/trivet/webhook")
 """Contains the webhook secret and the deploy key of each project that mirrors an upstream repository."""
 PATH = "/webhook/"
-LARGEST_BYTES = 25 * 2**20
+MAX_BODY_BYTES = 25 * 2**20
 """GitHub's maximum payload size."""
-_PERSON = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,63}")
+_USER_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,63}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +53,7 @@ def is_signed(headers: Mapping[str, str], body: bytes, secret: str) -> bool:
     return bool(secret) and (by_github or by_gitlab)
 
 
-def word_of(headers: Mapping[str, str], body: bytes) -> PushEvent | None:
+def parse_event(headers: Mapping[str, str], body: bytes) -> PushEvent | None:
     """Parse a signed request. Return None for a ping, a tag or a deleted branch."""
     event = headers.get("x-github-event") or headers.get("x-gitlab-event") or ""
     if event not in ("push", "Push Hook"):
@@ -66,24 +66,24 @@ def word_of(headers: Mapping[str, str], body: bytes) -> PushEvent | None:
         raise InputError(f"the request is not a valid push event: {error!r}") from error
     if not ref.startswith(BRANCH) or not after.strip("0"):
         return None
-    name = str(user) if _PERSON.fullmatch(str(user)) else "somebody"
+    name = str(user) if _USER_NAME.fullmatch(str(user)) else "somebody"
     return PushEvent(ref.removeprefix(BRANCH), Administrator(f"{name}@{'github' if event == 'push' else 'gitlab'}"))
 
 
-class Follower:
+class MirrorQueue:
     """Run ``mirror`` in the background, one call at a time per branch. Events that arrive meanwhile are coalesced."""
 
-    def __init__(self, bring: Callable[[Project, PushEvent], None]) -> None:
-        self._bring = bring
+    def __init__(self, mirror: Callable[[Project, PushEvent], None]) -> None:
+        self._mirror = mirror
         self._lock = threading.Lock()
         self._waiting: dict[tuple[str, str], PushEvent] = {}
         self._busy: set[tuple[str, str]] = set()
 
-    def take(self, project: Project, word: PushEvent) -> None:
+    def submit(self, project: Project, event: PushEvent) -> None:
         """Schedule a branch for mirroring."""
-        key = project.name, word.branch
+        key = project.name, event.branch
         with self._lock:
-            self._waiting[key] = word
+            self._waiting[key] = event
             if key in self._busy:
                 return
             self._busy.add(key)
@@ -97,14 +97,14 @@ class Follower:
                     self._busy.discard(key)
                     return
             try:
-                self._bring(project, event)
+                self._mirror(project, event)
             except TrivetError as error:
                 print(f"{project.name}: {event.branch}: {error.message}", flush=True)
 
 
-def bring(project: Project, word: PushEvent, folder: Path = FOLDER) -> None:
+def mirror_branch(project: Project, event: PushEvent, directory: Path = SECRETS_DIRECTORY) -> None:
     """Fetch a branch from upstream with the project's deploy key, and deploy it."""
-    key, known_hosts = folder / f"{project.name}.key", project.repository / "origin-hosts"
+    key, known_hosts = directory / f"{project.name}.key", project.repository / "origin-hosts"
     options = [
         "IdentitiesOnly=yes",
         "BatchMode=yes",
@@ -112,12 +112,12 @@ def bring(project: Project, word: PushEvent, folder: Path = FOLDER) -> None:
         f"UserKnownHostsFile={known_hosts}",
     ]
     ssh = " ".join(["ssh", "-i", str(key), *(f"-o {option}" for option in options)])
-    branches = Branches(project.repository, word.by, {"GIT_SSH_COMMAND": ssh, "GIT_TERMINAL_PROMPT": "0"})
-    live = branches.follow(project.origin, word.branch, lambda line: None)
-    print(f"{project.name}: {word.branch} of {word.by} {'is live' if live else 'was refused or failed'}", flush=True)
+    branches = Branches(project.repository, event.by, {"GIT_SSH_COMMAND": ssh, "GIT_TERMINAL_PROMPT": "0"})
+    live = branches.follow(project.origin, event.branch, lambda line: None)
+    print(f"{project.name}: {event.branch} of {event.by} {'is live' if live else 'was refused or failed'}", flush=True)
 
 
-class Receiver(ThreadingHTTPServer):
+class WebhookServer(ThreadingHTTPServer):
     """Serve ``/webhook/PROJECT`` on localhost, behind the router.
 
     Args:
@@ -128,39 +128,39 @@ class Receiver(ThreadingHTTPServer):
 
     daemon_threads = True
 
-    def __init__(self, port: int, projects: Mapping[str, Project], folder: Path, follower: Follower) -> None:
-        super().__init__(("127.0.0.1", port), _Request)
-        self.projects, self.folder, self.follower = projects, folder, follower
+    def __init__(self, port: int, projects: Mapping[str, Project], directory: Path, follower: MirrorQueue) -> None:
+        super().__init__(("127.0.0.1", port), _RequestHandler)
+        self.projects, self.folder, self.follower = projects, directory, follower
 
-    def taken(self, path: str, headers: Mapping[str, str], body: bytes) -> tuple[int, str]:
+    def handle_webhook(self, path: str, headers: Mapping[str, str], body: bytes) -> tuple[int, str]:
         """Return the HTTP status and text for a request. Without the secret, do not reveal whether a project exists."""
         project = self.projects.get(path.removeprefix(PATH))
         secret = (self.folder / project.name).read_text(encoding="ascii").strip() if project else ""
         if not is_signed(headers, body, secret) or project is None:
             return 403, "invalid signature for this project"
         try:
-            event = word_of(headers, body)
+            event = parse_event(headers, body)
         except InputError as error:
             return 400, error.message
         if event is None:
             return 200, "nothing to deploy"
-        self.follower.take(project, event)
+        self.follower.submit(project, event)
         return 202, f"{event.branch} will be fetched and deployed: trivet activity list"
 
 
-class _Request(BaseHTTPRequestHandler):
-    server: Receiver
+class _RequestHandler(BaseHTTPRequestHandler):
+    server: WebhookServer
     timeout: ClassVar[float] = 30.0
 
     def do_POST(self) -> None:
         length = self.headers.get("Content-Length", "")
-        if not length.isdecimal() or int(length) > LARGEST_BYTES:
-            self._answer(413, f"the request needs a Content-Length of at most {LARGEST_BYTES} bytes")
+        if not length.isdecimal() or int(length) > MAX_BODY_BYTES:
+            self._respond(413, f"the request needs a Content-Length of at most {MAX_BODY_BYTES} bytes")
             return
         headers = {name.lower(): value for name, value in self.headers.items()}
-        self._answer(*self.server.taken(self.path, headers, self.rfile.read(int(length))))
+        self._respond(*self.server.handle_webhook(self.path, headers, self.rfile.read(int(length))))
 
-    def _answer(self, status: int, text: str) -> None:
+    def _respond(self, status: int, text: str) -> None:
         body = f"{text}\n".encode()
         self.send_response(status)
         self.send_header("Content-Type", "text/plain; charset=utf-8")
@@ -174,7 +174,7 @@ class _Request(BaseHTTPRequestHandler):
 
 def main() -> None:
     mirrored = {name: project for name, project in read_settings().projects.items() if project.origin}
-    Receiver(int(sys.argv[1]), mirrored, FOLDER, Follower(bring)).serve_forever()
+    WebhookServer(int(sys.argv[1]), mirrored, SECRETS_DIRECTORY, MirrorQueue(mirror_branch)).serve_forever()
 
 
 if __name__ == "__main__":

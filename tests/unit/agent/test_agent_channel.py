@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from trivet.node.agent import channel
-from trivet.node.agent.channel import Channel, Untrusted, listening
+from trivet.node.agent.channel import Channel, UntrustedMessage, create_listener
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import Member, NodeConfig
 
@@ -41,7 +41,7 @@ class Served:
 
 @contextmanager
 def serving(number: int = 2, secret: str = SECRET) -> Iterator[tuple[Served, int]]:
-    listener = listening(config(number).address, 0)
+    listener = create_listener(config(number).address, 0)
     served = Served()
     end = Channel(config(number), secret)
     thread = threading.Thread(target=end.serve, args=(listener, served.answer), daemon=True)
@@ -58,7 +58,7 @@ def serving(number: int = 2, secret: str = SECRET) -> Iterator[tuple[Served, int
 @contextmanager
 def impostor(reply: Callable[[bytes], bytes]) -> Iterator[int]:
     """Run a server on n2's address that does not know the secret."""
-    listener = listening("127.0.0.2", 0)
+    listener = create_listener("127.0.0.2", 0)
 
     def run() -> None:
         connection, _ = listener.accept()
@@ -94,13 +94,13 @@ def test_ignores_a_request_with_the_wrong_secret() -> None:
 def test_rejects_a_response_with_the_wrong_secret() -> None:
     with (
         impostor(lambda asked: b"0 " + asked.partition(b" ")[2]) as port,
-        pytest.raises(Untrusted, match="not signed"),
+        pytest.raises(UntrustedMessage, match="not signed"),
     ):
         Channel(config(1), SECRET, port).ask(MEMBERS[1], "look")
 
 
 def test_rejects_a_reflected_request() -> None:
-    with impostor(lambda asked: asked) as port, pytest.raises(Untrusted, match="does not match the request"):
+    with impostor(lambda asked: asked) as port, pytest.raises(UntrustedMessage, match="does not match the request"):
         Channel(config(1), SECRET, port).ask(MEMBERS[1], "look")
 
 
@@ -166,8 +166,8 @@ def test_rejects_a_modified_message() -> None:
 
 
 def test_reports_an_unreachable_agent_within_the_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(channel, "ANSWER_SECONDS", 0.2)
-    with listening("127.0.0.2", 0) as silent, pytest.raises(AgentError, match="n2 is not responding"):
+    monkeypatch.setattr(channel, "RESPONSE_TIMEOUT_SECONDS", 0.2)
+    with create_listener("127.0.0.2", 0) as silent, pytest.raises(AgentError, match="n2 is not responding"):
         Channel(config(1), SECRET, silent.getsockname()[1]).ask(MEMBERS[1], "look")
     with pytest.raises(AgentError, match="n3 is not responding"):
         Channel(config(1), SECRET, 1).ask(MEMBERS[2], "look")

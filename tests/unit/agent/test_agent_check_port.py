@@ -13,17 +13,17 @@ from typing import Any
 import pytest
 
 from trivet.node.agent import check_port
-from trivet.node.agent.check_port import CheckPort, listening
+from trivet.node.agent.check_port import CheckPort, create_listener
 from trivet.node.agent.serve import Responder
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.services.proxy.hold import AsyncRuntime
 
 
-def run(talk: Callable[[int], Awaitable[Any]], replies: check_port.Replies) -> Any:
+def run(talk: Callable[[int], Awaitable[Any]], replies: check_port.RequestHandler) -> Any:
     """Run a client against the port, and return its result."""
 
     async def answering() -> Any:
-        listener = listening("127.0.0.1", 0)
+        listener = create_listener("127.0.0.1", 0)
         number: int = listener.getsockname()[1]
         port = CheckPort(listener, replies)
         try:
@@ -57,7 +57,7 @@ def at_once(question: str) -> str:
 
 @pytest.mark.parametrize(("replies", "said"), [(at_once, b"web\n"), (slowly, b"WEB\n")])
 @pytest.mark.parametrize("parts", [(b"web\n",), (b"we", b"b", b"\n")])
-def test_responds_to_a_line(replies: check_port.Replies, said: bytes, parts: tuple[bytes, ...]) -> None:
+def test_responds_to_a_line(replies: check_port.RequestHandler, said: bytes, parts: tuple[bytes, ...]) -> None:
     assert run(lambda port: ask(port, *parts), replies) == said
 
 
@@ -85,7 +85,7 @@ def test_handles_concurrent_requests() -> None:
 
 
 def test_resumes_after_running_out_of_file_descriptors(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(check_port, "REST_SECONDS", 0.05)
+    monkeypatch.setattr(check_port, "ACCEPT_RETRY_SECONDS", 0.05)
     accept, failures = socket.socket.accept, iter([OSError(24, "Too many open files")])
 
     def failing(self: socket.socket) -> Any:

@@ -107,7 +107,7 @@ def test_only_unit_commands_keep_their_umask(
         (tmp_path / "written").touch()
         return 0, {}
 
-    monkeypatch.setattr(program, "answer", writing)
+    monkeypatch.setattr(program, "dispatch", writing)
     before = os.umask(0o077)
     try:
         program.main(words)

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from trivet.node.agent.compiled import KEPT, compile_archive, remove_old
+from trivet.node.agent.compiled import RETAINED_VERSIONS, compile_archive, remove_old_versions
 from trivet.node.common.errors import AgentError
 
 
@@ -43,8 +43,8 @@ def test_failed_compilation_leaves_no_files(tmp_path: Path) -> None:
 
 
 def test_retains_the_newest_versions(tmp_path: Path) -> None:
-    for age in range(KEPT + 2):
+    for age in range(RETAINED_VERSIONS + 2):
         (tmp_path / f"key{age}").mkdir()
         os.utime(tmp_path / f"key{age}", (1e9 - age, 1e9 - age))
-    remove_old(tmp_path)
-    assert sorted(path.name for path in tmp_path.iterdir()) == [f"key{age}" for age in range(KEPT)]
+    remove_old_versions(tmp_path)
+    assert sorted(path.name for path in tmp_path.iterdir()) == [f"key{age}" for age in range(RETAINED_VERSIONS)]

@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from trivet.node.agent.drain import SERVICES, selected
-from trivet.node.agent.serve import answer
+from trivet.node.agent.drain import SERVICES, expand_services
+from trivet.node.agent.serve import check_response
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.health.config import NodeConfig
-from trivet.node.services.gateway.drain import refuse_addresses
+from trivet.node.services.gateway.drain import require_balancer
 from trivet.node.services.proxy.haproxy import BACKEND_SERVICES
 
 
@@ -24,11 +24,11 @@ def flags(tmp_path: Path) -> FlagFiles:
 
 def test_flag_drains_only_its_service(flags: FlagFiles) -> None:
     flags.set("web", "rotation-1", 60)
-    assert answer("web", flags) == "up 0%"
-    assert {answer(service, flags) for service in SERVICES if service != "web"} == {"up 100%"}
+    assert check_response("web", flags) == "up 0%"
+    assert {check_response(service, flags) for service in SERVICES if service != "web"} == {"up 100%"}
     assert flags.clear("web")
     assert not flags.clear("web")
-    assert answer("web", flags) == "up 100%"
+    assert check_response("web", flags) == "up 100%"
 
 
 def test_renewal_keeps_the_start_time_only_for_the_same_owner(flags: FlagFiles) -> None:
@@ -41,7 +41,7 @@ def test_renewal_keeps_the_start_time_only_for_the_same_owner(flags: FlagFiles) 
 def test_expired_flag_is_ignored_and_removed(flags: FlagFiles) -> None:
     flags.set("web", "one", -1)
     flags.set("redis", "one", 60)
-    assert answer("web", flags) == "up 100%"
+    assert check_response("web", flags) == "up 100%"
     assert flags.remove_expired() == ["web"]
     assert not (flags.directory / "web").exists()
     assert flags.get("redis") is not None
@@ -51,32 +51,32 @@ def test_expired_flag_is_ignored_and_removed(flags: FlagFiles) -> None:
 def test_unreadable_flag_is_ignored(flags: FlagFiles, content: str) -> None:
     flags.directory.mkdir()
     (flags.directory / "web").write_text(content, encoding="utf-8")
-    assert answer("web", flags) == "up 100%"
+    assert check_response("web", flags) == "up 100%"
     assert flags.remove_expired() == []
 
 
 @pytest.mark.parametrize("question", ["", "unknown", "../web", "web\0"])
 def test_unknown_service_is_never_drained(flags: FlagFiles, question: str) -> None:
     flags.set("web", "one", 60)
-    assert answer(question, flags) == "up 100%"
+    assert check_response(question, flags) == "up 100%"
 
 
 def test_redis_primary_is_never_drained(flags: FlagFiles) -> None:
     for service in SERVICES:
         flags.set(service, "one", 60)
-    answers = {backend: answer(service, flags) for backend, service in BACKEND_SERVICES.items()}
+    answers = {backend: check_response(service, flags) for backend, service in BACKEND_SERVICES.items()}
     taken = {backend for backend, said in answers.items() if said == "up 100%"}
     assert taken == {"redis_cache_primary", "redis_session_primary", "solr"}
     assert set(answers.values()) == {"up 0%", "up 100%"}
 
 
 def test_all_means_every_service() -> None:
-    assert selected("all", {"settings": {"trivet_gateway_mode": "balancer"}}) == SERVICES
-    assert {*SERVICES} - {*selected("all", {})} == {"gateway"}
-    assert selected("web", {}) == ("web",)
+    assert expand_services("all", {"settings": {"trivet_gateway_mode": "balancer"}}) == SERVICES
+    assert {*SERVICES} - {*expand_services("all", {})} == {"gateway"}
+    assert expand_services("web", {}) == ("web",)
 
 
 def test_a_gateway_is_drained_only_behind_a_balancer() -> None:
     node = NodeConfig("shop", "n1", 1, "192.0.2.11", "eth0", ())
     with pytest.raises(AgentError, match="shop has no balancer to drain from"):
-        refuse_addresses(node)
+        require_balancer(node)

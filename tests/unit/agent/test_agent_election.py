@@ -10,7 +10,14 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from trivet.node.health.config import Member
-from trivet.node.services.database.election import MemberReport, Outcome, elect, evidence, formation, recovers_itself
+from trivet.node.services.database.election import (
+    MemberReport,
+    Outcome,
+    can_auto_recover,
+    elect,
+    format_evidence,
+    start_mode,
+)
 
 UUID = "7d1a3c52-0a6e-11ef-9f3e-0242ac120002"
 OTHER_UUID = "8e2b4d63-0a6e-11ef-9f3e-0242ac120002"
@@ -205,20 +212,20 @@ def test_rejects_an_invalid_report() -> None:
 
 def test_cluster_start_during_a_converge() -> None:
     empty = {name: MemberReport(node=name, unit="inactive") for name in NAMES}
-    assert formation(MEMBERS, empty) == "bootstrap"
-    assert formation(MEMBERS, {"n1": empty["n1"]}) is None
-    assert formation(MEMBERS, all_stopped(1, 2, 3)) is None
+    assert start_mode(MEMBERS, empty) == "bootstrap"
+    assert start_mode(MEMBERS, {"n1": empty["n1"]}) is None
+    assert start_mode(MEMBERS, all_stopped(1, 2, 3)) is None
     crashed = {name: replace(stopped(name, -1), view_saved=True) for name in NAMES}
-    assert recovers_itself(MEMBERS, crashed)
-    assert formation(MEMBERS, crashed) == "recover"
+    assert can_auto_recover(MEMBERS, crashed)
+    assert start_mode(MEMBERS, crashed) == "recover"
     joined = {**all_stopped(1, 2, 3), "n3": stopped("n3", -1, unit="active", answers=True, component="Primary")}
-    assert formation(MEMBERS, joined) == "join"
-    assert formation(MEMBERS[:1], {"n1": stopped("n1", 4)}) == "recover"
+    assert start_mode(MEMBERS, joined) == "join"
+    assert start_mode(MEMBERS[:1], {"n1": stopped("n1", 4)}) == "recover"
 
 
 def test_the_evidence_has_a_line_for_every_member() -> None:
     reports = all_stopped(7, 9, 8)
     del reports["n2"]
-    lines = evidence(MEMBERS, reports).splitlines()
+    lines = format_evidence(MEMBERS, reports).splitlines()
     assert [line.split()[0] for line in lines] == ["node", *NAMES]
     assert "no report" in lines[2] and UUID in lines[1]

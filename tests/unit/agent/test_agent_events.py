@@ -13,11 +13,11 @@ from typing import Any
 import pytest
 
 from trivet.node.agent import events, flags, pause
-from trivet.node.agent.alerts import Alerts, alert_of, alerts_from
+from trivet.node.agent.alerts import Alerts, build_alert, parse_alerts
 from trivet.node.agent.events import EventJournal
-from trivet.node.agent.repair import News, Notice
+from trivet.node.agent.repair import IncidentEvent, Notice
 from trivet.node.common.errors import AgentError
-from trivet.node.common.symptom import START, Remedy, Symptom
+from trivet.node.common.symptom import START, RepairAction, Symptom
 
 CONFIG = {"name": "n1"}
 
@@ -46,7 +46,7 @@ def test_incomplete_line_loses_only_one_event(tmp_path: Path) -> None:
 
 
 def test_the_journal_stays_within_its_size_and_keeps_the_newest(tmp_path: Path) -> None:
-    journal = EventJournal(tmp_path, largest=2000, kept=2)
+    journal = EventJournal(tmp_path, max_bytes=2000, max_rotated=2)
     for number in range(200):
         journal.append("n1", f"event {number}")
     files = sorted(path.name for path in tmp_path.glob("*.jsonl"))
@@ -60,14 +60,14 @@ def test_the_journal_stays_within_its_size_and_keeps_the_newest(tmp_path: Path) 
 def test_concurrent_writers_do_not_interleave(tmp_path: Path) -> None:
     def write(name: str) -> None:
         for _ in range(50):
-            EventJournal(tmp_path, largest=3000, kept=9).append("n1", name)
+            EventJournal(tmp_path, max_bytes=3000, max_rotated=9).append("n1", name)
 
     threads = [threading.Thread(target=write, args=(name,)) for name in ("a", "b", "c")]
     for thread in threads:
         thread.start()
     for thread in threads:
         thread.join()
-    assert sorted(kinds(EventJournal(tmp_path, kept=9))) == ["a"] * 50 + ["b"] * 50 + ["c"] * 50
+    assert sorted(kinds(EventJournal(tmp_path, max_rotated=9))) == ["a"] * 50 + ["b"] * 50 + ["c"] * 50
 
 
 @pytest.fixture
@@ -82,7 +82,7 @@ def folders(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 def test_pause_sets_a_flag_and_records_an_event(folders: Path) -> None:
     answer = pause.run_pause(argparse.Namespace(owner="alice", expires=60.0), CONFIG)
     assert answer["paused"]["owner"] == "alice"
-    listed = flags.look_pauses(CONFIG)
+    listed = flags.list_pauses(CONFIG)
     assert [(flag.kind, flag.subject, flag.owner) for flag in listed] == [("pause", "agent", "alice")]
     assert pause.run_resume(argparse.Namespace(owner="bob"), CONFIG) == {"resumed": True}
     assert pause.run_resume(argparse.Namespace(owner="bob"), CONFIG) == {"resumed": False}
@@ -106,22 +106,22 @@ SYMPTOM = Symptom(
     problem="down",
     reason="nginx is not running (unit failed)",
     looks=2,
-    remedy=Remedy(START, ("nginx",)),
+    remedy=RepairAction(START, ("nginx",)),
 )
 
 
-def notice(news: News, symptom: Symptom = SYMPTOM) -> Notice:
+def notice(news: IncidentEvent, symptom: Symptom = SYMPTOM) -> Notice:
     return Notice(news, symptom, 1000.0, 3, alert=True)
 
 
 def test_alert_states_whether_an_operator_is_needed() -> None:
-    told = alert_of("shop", "n1", notice(News.NOTICED))
+    told = build_alert("shop", "n1", notice(IncidentEvent.NOTICED))
     assert (told["incident"], told["state"], told["human_needed"]) == ("shop/n1/web/nginx/down", "noticed", False)
-    assert alert_of("shop", "n1", notice(News.GAVE_UP))["human_needed"]
-    resolved = alert_of("shop", "n1", notice(News.RESOLVED))
+    assert build_alert("shop", "n1", notice(IncidentEvent.GAVE_UP))["human_needed"]
+    resolved = build_alert("shop", "n1", notice(IncidentEvent.RESOLVED))
     assert (resolved["incident"], resolved["human_needed"]) == (told["incident"], False)
     hopeless = Symptom(service="database", subject="galera", problem="x", reason="y", looks=1, cluster_wide=True)
-    alert = alert_of("shop", "n2", notice(News.NOTICED, hopeless))
+    alert = build_alert("shop", "n2", notice(IncidentEvent.NOTICED, hopeless))
     assert alert["human_needed"] and alert["incident"] == "shop/cluster/database/galera/x"
 
 
@@ -163,11 +163,11 @@ def test_failed_alert_is_reported_without_raising() -> None:
 
 
 def test_validates_alert_settings() -> None:
-    assert alerts_from({}) == Alerts()
-    assert alerts_from({"alert_command": ["/bin/x", 1], "alert_webhook": "https://a/"}) == Alerts(
+    assert parse_alerts({}) == Alerts()
+    assert parse_alerts({"alert_command": ["/bin/x", 1], "alert_webhook": "https://a/"}) == Alerts(
         ("/bin/x", "1"), "https://a/"
     )
     with pytest.raises(ValueError, match="list"):
-        alerts_from({"alert_command": "/bin/x"})
+        parse_alerts({"alert_command": "/bin/x"})
     with pytest.raises(ValueError, match="HTTP"):
-        alerts_from({"alert_webhook": "file:///etc/passwd"})
+        parse_alerts({"alert_webhook": "file:///etc/passwd"})

@@ -36,7 +36,7 @@ CONFIG: dict[str, Any] = {
 }
 
 
-class World:
+class FakeNode:
     """A node's fake daemons and its flag directories."""
 
     def __init__(self, folder: Path) -> None:
@@ -77,8 +77,8 @@ class World:
 
 
 @pytest.fixture
-def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
-    made = World(tmp_path)
+def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[FakeNode]:
+    made = FakeNode(tmp_path)
     monkeypatch.setattr(flags, "DRAIN_DIRECTORY", made.drains.directory)
     for module in (flags, units):
         monkeypatch.setattr(module, "DISABLED_UNITS_DIRECTORY", made.units.directory)
@@ -105,7 +105,7 @@ def listed() -> set[tuple[str, str, str]]:
     return {(item["kind"], item["subject"], item["owner"]) for item in run("flags", "list")["flags"]}
 
 
-def set_everything(world: World, seconds: float = 600) -> None:
+def set_everything(world: FakeNode, seconds: float = 600) -> None:
     """Set one flag of each kind. All but the hold have the owner ``one``."""
     world.drains.set("web", "one", seconds)
     run("units", "disable", "mariadb", "--owner", "one", "--expires", "600")
@@ -126,7 +126,7 @@ EVERYTHING = {
 }
 
 
-def test_lists_every_kind_with_owner_expiry_and_description(world: World) -> None:
+def test_lists_every_kind_with_owner_expiry_and_description(world: FakeNode) -> None:
     assert run("flags", "list") == {"flags": [], "unknown": {}, "lease": None}
     set_everything(world)
     answer = run("flags", "list")
@@ -139,7 +139,7 @@ def test_lists_every_kind_with_owner_expiry_and_description(world: World) -> Non
             assert not item["expired"]
 
 
-def test_clear_removes_the_selected_flags_and_is_idempotent(world: World) -> None:
+def test_clear_removes_the_selected_flags_and_is_idempotent(world: FakeNode) -> None:
     set_everything(world)
     world.drains.set("redis", "two", 600)
     done = run("flags", "clear", "--owner", "one")
@@ -156,14 +156,14 @@ def test_clear_removes_the_selected_flags_and_is_idempotent(world: World) -> Non
     assert listed() == set()
 
 
-def test_clear_requires_a_selection(world: World) -> None:
+def test_clear_requires_a_selection(world: FakeNode) -> None:
     set_everything(world)
     with pytest.raises(AgentError, match="select flags with"):
         run("flags", "clear", "--expired")
     assert listed() == EVERYTHING
 
 
-def test_expire_clears_only_expired_flags(world: World) -> None:
+def test_expire_clears_only_expired_flags(world: FakeNode) -> None:
     set_everything(world, seconds=-1)
     world.drains.set("redis", "two", 600)
     run("units", "disable", "opensearch", "--owner", "two", "--expires", "600")
@@ -173,7 +173,7 @@ def test_expire_clears_only_expired_flags(world: World) -> None:
     assert world.settings["persistent"] == {}
 
 
-def test_renewed_allocation_limit_does_not_expire(world: World) -> None:
+def test_renewed_allocation_limit_does_not_expire(world: FakeNode) -> None:
     set_everything(world, seconds=-1)
     before = json.loads(world.settings["persistent"][SEARCH_ALLOCATION_FLAG])
     after = run("search", "allocation", "primaries", "--owner", "one", "--expires", "600")
@@ -182,7 +182,7 @@ def test_renewed_allocation_limit_does_not_expire(world: World) -> None:
     assert world.settings["persistent"][SEARCH_ALLOCATION] == "primaries"
 
 
-def test_a_limit_without_an_owner_is_listed_and_stays_until_it_is_cleared(world: World) -> None:
+def test_a_limit_without_an_owner_is_listed_and_stays_until_it_is_cleared(world: FakeNode) -> None:
     world.settings["transient"][SEARCH_ALLOCATION] = "none"
     assert listed() == {("allocation", "none", "unknown")}
     run("flags", "expire")
@@ -191,7 +191,7 @@ def test_a_limit_without_an_owner_is_listed_and_stays_until_it_is_cleared(world:
     assert world.settings == {"persistent": {}, "transient": {}}
 
 
-def test_unreadable_kind_is_reported_and_others_are_listed(world: World) -> None:
+def test_unreadable_kind_is_reported_and_others_are_listed(world: FakeNode) -> None:
     set_everything(world, seconds=-1)
     world.search_answers = False
     assert run("flags", "list")["unknown"] == {"allocation": "no search node is responding"}
@@ -202,7 +202,7 @@ def test_unreadable_kind_is_reported_and_others_are_listed(world: World) -> None
     assert not world.held
 
 
-def test_flag_is_kept_when_enabling_fails(world: World) -> None:
+def test_flag_is_kept_when_enabling_fails(world: FakeNode) -> None:
     set_everything(world, seconds=-1)
     world.systemd_fails = True
     with pytest.raises(AgentError, match="unit mariadb: systemctl enable mariadb: no"):
@@ -213,7 +213,7 @@ def test_flag_is_kept_when_enabling_fails(world: World) -> None:
     assert world.enabled["mariadb"] and world.units.names() == []
 
 
-def test_flag_is_set_even_when_disabling_fails(world: World) -> None:
+def test_flag_is_set_even_when_disabling_fails(world: FakeNode) -> None:
     world.systemd_fails = True
     with pytest.raises(AgentError):
         run("units", "disable", "mariadb", "--owner", "one", "--expires", "60")
@@ -226,7 +226,7 @@ def test_only_services_are_disabled(name: str) -> None:
         units.service_name(name)
 
 
-def test_a_flag_that_cannot_be_read_is_listed_and_cleared(world: World) -> None:
+def test_a_flag_that_cannot_be_read_is_listed_and_cleared(world: FakeNode) -> None:
     world.drains.directory.mkdir()
     (world.drains.directory / "web").write_text("by hand")
     assert listed() == {("drain", "web", "unknown")}
@@ -236,7 +236,7 @@ def test_a_flag_that_cannot_be_read_is_listed_and_cleared(world: World) -> None:
     assert listed() == set()
 
 
-def test_holds_are_unknown_while_systemd_does_not_respond(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_holds_are_unknown_while_systemd_does_not_respond(world: FakeNode, monkeypatch: pytest.MonkeyPatch) -> None:
     def unit_state(_unit: str, _deadline: object) -> str:
         raise NoAnswer("systemctl did not end")
 
@@ -244,13 +244,13 @@ def test_holds_are_unknown_while_systemd_does_not_respond(world: World, monkeypa
     assert run("flags", "list")["unknown"] == {"hold": "systemctl did not end"}
 
 
-def test_a_stopped_proxy_holds_nothing(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_stopped_proxy_holds_nothing(world: FakeNode, monkeypatch: pytest.MonkeyPatch) -> None:
     world.held = True
     monkeypatch.setattr(proxy_flags, "unit_state", lambda _unit, _deadline: "inactive")
     assert run("flags", "list")["flags"] == []
 
 
-def test_lease_vote_is_listed_and_never_cleared(world: World) -> None:
+def test_lease_vote_is_listed_and_never_cleared(world: FakeNode) -> None:
     parser = argparse.ArgumentParser()
     lease_module.add_commands(parser.add_subparsers(required=True))
     args = parser.parse_args(["lease", "acquire", "--owner", "one", "--purpose", "upscale", "--seconds", "60"])
@@ -261,7 +261,7 @@ def test_lease_vote_is_listed_and_never_cleared(world: World) -> None:
 
 
 @pytest.mark.parametrize(("seconds", "released"), [(7, False), (8, True)])
-def test_releases_an_overdue_hold(world: World, seconds: int, *, released: bool) -> None:
+def test_releases_an_overdue_hold(world: FakeNode, seconds: int, *, released: bool) -> None:
     class Switches(AsyncRuntime):
         async def ask(self, command: str) -> str:
             answer = world.ask(command) if command.startswith("show") else world.tell(command) or ""
@@ -269,7 +269,7 @@ def test_releases_an_overdue_hold(world: World, seconds: int, *, released: bool)
 
     async def one_round() -> None:
         with contextlib.suppress(TimeoutError):
-            await asyncio.wait_for(serve.Keeper(world.drains, Switches()).keep(), 0.2)
+            await asyncio.wait_for(serve.ExpiryWatcher(world.drains, Switches()).keep(), 0.2)
 
     world.held = True
     asyncio.run(one_round())
@@ -280,7 +280,7 @@ def test_releases_an_overdue_hold(world: World, seconds: int, *, released: bool)
     ("backend", "seconds", "released"), [("web", 60, False), ("web", -1, True), ("db_writer", 60, True)]
 )
 def test_request_hold_continues_while_its_run_is_alive(
-    world: World, tmp_path: Path, backend: str, seconds: int, *, released: bool
+    world: FakeNode, tmp_path: Path, backend: str, seconds: int, *, released: bool
 ) -> None:
     told: list[str] = []
 
@@ -295,7 +295,7 @@ def test_request_hold_continues_while_its_run_is_alive(
 
     async def one_round(lease: Path) -> None:
         with contextlib.suppress(TimeoutError):
-            await asyncio.wait_for(serve.Keeper(world.drains, Switches(), lease).keep(), 0.2)
+            await asyncio.wait_for(serve.ExpiryWatcher(world.drains, Switches(), lease).keep(), 0.2)
 
     lease = tmp_path / "lease.json"
     lease_module.VoteFile(lease).acquire("runner", "deploy", seconds)
@@ -303,13 +303,13 @@ def test_request_hold_continues_while_its_run_is_alive(
     assert told == ([f"set server handover/{backend} state ready"] if released else [])
 
 
-def test_removes_expired_drains_in_one_cycle(world: World, tmp_path: Path) -> None:
+def test_removes_expired_drains_in_one_cycle(world: FakeNode, tmp_path: Path) -> None:
     world.drains.set("web", "one", -1)
     world.drains.set("redis", "one", 600)
 
     async def one_round() -> None:
         with contextlib.suppress(TimeoutError):
-            await asyncio.wait_for(serve.Keeper(world.drains, AsyncRuntime(tmp_path / "none")).keep(), 0.2)
+            await asyncio.wait_for(serve.ExpiryWatcher(world.drains, AsyncRuntime(tmp_path / "none")).keep(), 0.2)
 
     asyncio.run(one_round())
     assert world.drains.names() == ["redis"]
@@ -320,7 +320,7 @@ def test_announcement_is_a_flag_with_owner_and_expiry(tmp_path: Path, monkeypatc
         monkeypatch.setattr(module, "ANNOUNCED_DIRECTORY", tmp_path)
     said = announce.run_announce(argparse.Namespace(owner="deploy@desk", expires=60.0), {})
     assert said["announced"]["owner"] == "deploy@desk"
-    (listed,) = flags.look_announcements({})
+    (listed,) = flags.list_announcements({})
     assert (listed.kind, listed.subject, listed.owner) == ("announcement", "application", "deploy@desk")
     assert flags.undo_announcement("application", {}) == "withdrawn"
     assert announce.run_withdraw(argparse.Namespace(), {}) == {"withdrawn": False}

@@ -33,7 +33,7 @@ CONFIG = NodeConfig.from_mapping(
 )
 
 
-class World:
+class FakeNode:
     """A data directory and its fake server."""
 
     def __init__(self, folder: Path) -> None:
@@ -57,13 +57,13 @@ class World:
 
     @property
     def saved(self) -> dict[str, str]:
-        return database.saved_state(self.data / "grastate.dat")
+        return database.read_grastate(self.data / "grastate.dat")
 
     def collect(self, *_unused: object) -> DatabaseFacts:
         running = self.unit in ("active", "activating")
         error = None if self.values else "no server"
         saved = {**self.saved, "seqno": "-1"} if running else self.saved
-        return database.facts_of(self.values, saved, self.unit, self.transfer, error=error)
+        return database.build_facts(self.values, saved, self.unit, self.transfer, error=error)
 
     def command(self, words: list[str], _seconds: float) -> subprocess.CompletedProcess[str]:
         self.commands.append(" ".join(words))
@@ -81,27 +81,27 @@ class World:
 
 
 @pytest.fixture
-def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> World:
-    made = World(tmp_path)
+def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> FakeNode:
+    made = FakeNode(tmp_path)
     monkeypatch.setattr(galera, "MARIADB_DIRECTORY", made.data)
     monkeypatch.setattr(galera, "POSITION_FILE", tmp_path / "run" / "position.json")
     monkeypatch.setattr(database, "collect", made.collect)
     monkeypatch.setattr(galera, "run_command", made.command)
-    monkeypatch.setattr(galera, "server_runs", lambda: made.unit in ("active", "activating"))
-    monkeypatch.setattr(galera, "listens", lambda address: address in made.elsewhere)
+    monkeypatch.setattr(galera, "is_server_running", lambda: made.unit in ("active", "activating"))
+    monkeypatch.setattr(galera, "is_listening", lambda address: address in made.elsewhere)
     return made
 
 
-def test_reports_the_position_after_a_clean_stop(world: World) -> None:
+def test_reports_the_position_after_a_clean_stop(world: FakeNode) -> None:
     world.save(f"uuid:    {UUID}", "seqno:   41", "safe_to_bootstrap: 1")
-    said = galera.report(CONFIG)
+    said = galera.collect_report(CONFIG)
     assert (said.position, said.source, said.safe_to_bootstrap) == (f"{UUID}:41", "saved", True)
     assert said.databases == ("store",)
     assert galera.settle(CONFIG) == said
     assert world.commands == []
 
 
-def test_report_retries_while_systemd_is_busy(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_report_retries_while_systemd_is_busy(world: FakeNode, monkeypatch: pytest.MonkeyPatch) -> None:
     timeouts = [NoAnswer("systemctl did not end in 3.0 s")] * (2 * galera.REPORT_ATTEMPTS - 1)
 
     def collect(*_unused: object) -> DatabaseFacts:
@@ -116,38 +116,38 @@ def test_report_retries_while_systemd_is_busy(world: World, monkeypatch: pytest.
     assert galera.run_report(argparse.Namespace(), {})["unit"] == "inactive"
 
 
-def test_recovers_the_position_from_innodb_once_after_a_crash(world: World) -> None:
-    assert galera.report(CONFIG).position is None
-    assert (galera.settle(CONFIG).position, galera.report(CONFIG).source) == (f"{UUID}:41", "recovered")
+def test_recovers_the_position_from_innodb_once_after_a_crash(world: FakeNode) -> None:
+    assert galera.collect_report(CONFIG).position is None
+    assert (galera.settle(CONFIG).position, galera.collect_report(CONFIG).source) == (f"{UUID}:41", "recovered")
     galera.settle(CONFIG)
     assert [words.split()[0] for words in world.commands] == ["mariadbd"]
 
 
-def test_discards_a_recovered_position_after_the_server_ran(world: World) -> None:
+def test_discards_a_recovered_position_after_the_server_ran(world: FakeNode) -> None:
     galera.settle(CONFIG)
     (world.data / "ib_logfile0").write_bytes(b"written by a server")
-    assert galera.report(CONFIG).position is None
+    assert galera.collect_report(CONFIG).position is None
 
 
-def test_recovers_from_innodb_when_the_state_file_is_corrupt(world: World) -> None:
+def test_recovers_from_innodb_when_the_state_file_is_corrupt(world: FakeNode) -> None:
     (world.data / "grastate.dat").write_bytes(b"\0\xff\0")
     assert galera.settle(CONFIG).position == f"{UUID}:41"
 
 
-def test_two_histories_on_one_disk_are_unreadable(world: World) -> None:
+def test_two_histories_on_one_disk_are_unreadable(world: FakeNode) -> None:
     world.innodb = f"{OTHER_UUID}:41"
     said = galera.settle(CONFIG)
     assert said.position is None
     assert said.unreadable and OTHER_UUID in said.unreadable
 
 
-def test_data_without_a_position_is_unreadable(world: World) -> None:
+def test_data_without_a_position_is_unreadable(world: FakeNode) -> None:
     (world.data / "grastate.dat").unlink()
     world.innodb = "00000000-0000-0000-0000-000000000000:-1"
     assert "no position" in (galera.settle(CONFIG).unreadable or "")
 
 
-def test_a_server_that_waits_for_its_cluster_is_stopped_for_its_position(world: World) -> None:
+def test_a_server_that_waits_for_its_cluster_is_stopped_for_its_position(world: FakeNode) -> None:
     world.unit = "activating"
     assert galera.settle(CONFIG).position == f"{UUID}:41"
     assert world.commands[:2] == ["systemctl stop --no-block mariadb.service", "systemctl stop mariadb.service"]
@@ -155,9 +155,9 @@ def test_a_server_that_waits_for_its_cluster_is_stopped_for_its_position(world: 
 
 @pytest.mark.parametrize(("listens", "transfer"), [(True, False), (False, False), (True, True)])
 def test_kills_only_a_waiting_server_that_does_not_stop(
-    world: World, monkeypatch: pytest.MonkeyPatch, listens: bool, transfer: bool
+    world: FakeNode, monkeypatch: pytest.MonkeyPatch, listens: bool, transfer: bool
 ) -> None:
-    monkeypatch.setattr(galera, "WAITING_SECONDS", 0.0)
+    monkeypatch.setattr(galera, "KILL_GRACE_SECONDS", 0.0)
     monkeypatch.setattr(galera, "STOP_POLL_SECONDS", 0.01)
     monkeypatch.setattr(galera, "STOP_SECONDS", 0.1)
     world.unit, world.deaf = "activating", True
@@ -168,7 +168,7 @@ def test_kills_only_a_waiting_server_that_does_not_stop(
         world.transfer = "wsrep_sst_mariabackup" if transfer else None
         return listens
 
-    monkeypatch.setattr(galera, "listens", found_its_cluster)
+    monkeypatch.setattr(galera, "is_listening", found_its_cluster)
     if killed:
         assert galera.settle(CONFIG).position == f"{UUID}:41"
     else:
@@ -179,8 +179,8 @@ def test_kills_only_a_waiting_server_that_does_not_stop(
     )
 
 
-def test_never_kills_a_responding_server(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(galera, "WAITING_SECONDS", 0.0)
+def test_never_kills_a_responding_server(world: FakeNode, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(galera, "KILL_GRACE_SECONDS", 0.0)
     monkeypatch.setattr(galera, "STOP_POLL_SECONDS", 0.01)
     monkeypatch.setattr(galera, "STOP_SECONDS", 0.1)
     world.unit, world.deaf, world.elsewhere = "active", True, {"10.0.0.1"}
@@ -198,7 +198,7 @@ def test_never_kills_a_responding_server(world: World, monkeypatch: pytest.Monke
         ({"unit": "active"}, "running but not responding"),
     ],
 )
-def test_does_not_stop_a_possible_cluster_member(world: World, changes: dict[str, Any], words: str) -> None:
+def test_does_not_stop_a_possible_cluster_member(world: FakeNode, changes: dict[str, Any], words: str) -> None:
     for name, value in changes.items():
         setattr(world, name, value)
     with pytest.raises(AgentError, match=words):
@@ -206,14 +206,14 @@ def test_does_not_stop_a_possible_cluster_member(world: World, changes: dict[str
     assert world.commands == []
 
 
-def test_bootstraps_the_elected_position_and_cleans_up(world: World) -> None:
+def test_bootstraps_the_elected_position_and_cleans_up(world: FakeNode) -> None:
     galera.settle(CONFIG)
     assert galera.bootstrap(CONFIG, f"{UUID}:41").primary
     assert world.commands[-2:] == ["galera_new_cluster", "systemctl unset-environment _WSREP_NEW_CLUSTER"]
     assert world.saved["uuid"] == UUID
 
 
-def test_bootstraps_despite_a_corrupt_state_file(world: World) -> None:
+def test_bootstraps_despite_a_corrupt_state_file(world: FakeNode) -> None:
     (world.data / "grastate.dat").write_bytes(b"\0\xff\0")
     galera.settle(CONFIG)
     assert galera.bootstrap(CONFIG, f"{UUID}:41").primary
@@ -229,7 +229,7 @@ def test_bootstraps_despite_a_corrupt_state_file(world: World) -> None:
         (f"{UUID}:41", {"elsewhere": {"10.0.0.3"}}, "MariaDB is running on n3"),
     ],
 )
-def test_refuses_any_other_bootstrap(world: World, position: str, changes: dict[str, Any], words: str) -> None:
+def test_refuses_any_other_bootstrap(world: FakeNode, position: str, changes: dict[str, Any], words: str) -> None:
     galera.settle(CONFIG)
     world.commands.clear()
     for name, value in changes.items():
@@ -240,7 +240,7 @@ def test_refuses_any_other_bootstrap(world: World, position: str, changes: dict[
     assert world.saved["safe_to_bootstrap"] == "0"
 
 
-def test_interrupted_bootstrap_removes_its_marker(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_interrupted_bootstrap_removes_its_marker(world: FakeNode, monkeypatch: pytest.MonkeyPatch) -> None:
     galera.settle(CONFIG)
     plain = world.command
 
@@ -255,7 +255,7 @@ def test_interrupted_bootstrap_removes_its_marker(world: World, monkeypatch: pyt
     assert world.commands[-1] == "systemctl unset-environment _WSREP_NEW_CLUSTER"
 
 
-def test_election_command(world: World) -> None:
+def test_election_command(world: FakeNode) -> None:
     del world
     reports = {
         f"n{n}": replace(MemberReport(node=f"n{n}"), unit="inactive", uuid=UUID, seqno=n).to_dict() for n in (1, 2, 3)

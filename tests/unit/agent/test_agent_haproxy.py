@@ -12,8 +12,8 @@ from trivet.node.services.proxy.haproxy import (
     entry_commands,
     parse_entry,
     parse_stat,
+    raise_if_rejected,
     real_servers,
-    refused,
 )
 
 STAT = """# pxname,svname,scur,status,weight,act,bck,sid,check_status,addr,lastchg
@@ -95,6 +95,6 @@ def test_falls_back_to_the_active_server_then_to_backups_in_order() -> None:
 
 
 def test_any_output_of_a_set_command_is_an_error() -> None:
-    refused("x", "\n")
+    raise_if_rejected("x", "\n")
     with pytest.raises(AgentError, match="No such server"):
-        refused("set server a/b state maint", "No such server.\n\n")
+        raise_if_rejected("set server a/b state maint", "No such server.\n\n")

@@ -20,11 +20,11 @@ from tests.unit.agent_views import NAMES, UUID, Cluster
 from trivet.node.agent import actions, heal, liveness
 from trivet.node.agent.alerts import Alerts
 from trivet.node.agent.events import EventJournal
-from trivet.node.agent.heal import Healer, Places, Settings
+from trivet.node.agent.heal import Healer, HealerPaths, Settings
 from trivet.node.agent.lease import LeaseRefused, VoteFile
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
-from trivet.node.common.symptom import START, Remedy
+from trivet.node.common.symptom import START, RepairAction
 from trivet.node.health.config import Member, NodeConfig
 from trivet.node.health.facts import LeaseMode
 from trivet.node.services.database import command as galera
@@ -35,13 +35,13 @@ SECRET = "a-secret-of-this-environment"
 MEMBERS = tuple(Member(name, number, f"127.0.0.{number}") for number, name in enumerate(NAMES, 1))
 
 
-class World:
+class FakeCluster:
     """Three simulated machines, each with its own disk."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
         self.cluster: Cluster = views.healthy()
-        self.acts: list[tuple[str, Remedy]] = []
+        self.acts: list[tuple[str, RepairAction]] = []
         self.alerts: list[dict[str, Any]] = []
         self.pulse: tuple[str, ...] = ("something",)
         self.runs: dict[str, int] = {}
@@ -65,7 +65,7 @@ class World:
     def report(self, config: NodeConfig) -> Any:
         return views.reports(self.cluster)[config.name]
 
-    def perform(self, remedy: Remedy, config: NodeConfig, _data: Mapping[str, Any]) -> str:
+    def perform(self, remedy: RepairAction, config: NodeConfig, _data: Mapping[str, Any]) -> str:
         self.doing.add(config.name)
         self.most_at_once = max(self.most_at_once, len(self.doing))
         time.sleep(self.slow)
@@ -92,9 +92,9 @@ class World:
             while any(healer.busy for healer in self.healers.values()) and time.monotonic() < end:
                 time.sleep(0.01)
 
-    def places(self, name: str) -> Places:
+    def places(self, name: str) -> HealerPaths:
         folder = self.folder / name
-        return Places(folder / "events", folder / "pause", folder / "lease.json", folder / "memory.json")
+        return HealerPaths(folder / "events", folder / "pause", folder / "lease.json", folder / "memory.json")
 
     def events(self, name: str) -> list[str]:
         return [event["kind"] for event in EventJournal(self.places(name).events).read()]
@@ -111,14 +111,14 @@ class Recorder(Alerts):
 
 
 @contextmanager
-def agents(world: World, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
+def agents(world: FakeCluster, monkeypatch: pytest.MonkeyPatch) -> Iterator[FakeCluster]:
     """Start the three agents against the simulated machines."""
     monkeypatch.setattr(heal, "collect_node", world.collect)
-    monkeypatch.setattr(galera, "report", world.report)
-    monkeypatch.setattr(galera, "report_of", lambda node, _facts: views.reports(world.cluster)[node])
+    monkeypatch.setattr(galera, "collect_report", world.report)
+    monkeypatch.setattr(galera, "build_report", lambda node, _facts: views.reports(world.cluster)[node])
     monkeypatch.setattr(actions, "perform", world.perform)
-    monkeypatch.setattr(liveness, "silent", lambda _config: world.pulse)
-    monkeypatch.setattr(liveness, "runs", lambda _units: world.runs)
+    monkeypatch.setattr(liveness, "find_failures", lambda _config: world.pulse)
+    monkeypatch.setattr(liveness, "start_markers", lambda _units: world.runs)
     Recorder.sent = world.alerts
     with contextlib.ExitStack() as stack:
         port = free_port()
@@ -144,19 +144,19 @@ def free_port() -> int:
 
 
 @pytest.fixture
-def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
-    with agents(World(tmp_path), monkeypatch) as made:
+def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[FakeCluster]:
+    with agents(FakeCluster(tmp_path), monkeypatch) as made:
         yield made
 
 
-def test_healthy_cluster_is_checked_and_not_repaired(world: World) -> None:
+def test_healthy_cluster_is_checked_and_not_repaired(world: FakeCluster) -> None:
     world.rounds(3)
     assert world.acts == []
     assert set(world.looks) == set(NAMES)
 
 
 def test_healthy_node_does_not_get_a_full_check_every_time(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    made = World(tmp_path)
+    made = FakeCluster(tmp_path)
     made.look_seconds = 3600.0
     made.pulse = ()
     with agents(made, monkeypatch) as world:
@@ -170,7 +170,7 @@ def test_healthy_node_does_not_get_a_full_check_every_time(tmp_path: Path, monke
 
 
 def test_restart_between_liveness_checks_triggers_a_full_check(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    made = World(tmp_path)
+    made = FakeCluster(tmp_path)
     made.look_seconds = 3600.0
     made.pulse = ()
     made.runs = {"nginx.service": 1, "haproxy.service": 2}
@@ -184,7 +184,7 @@ def test_restart_between_liveness_checks_triggers_a_full_check(tmp_path: Path, m
         assert len(world.looks) == looked + len(NAMES)
 
 
-def test_restart_loop_is_reported_at_once_and_needs_an_operator(world: World) -> None:
+def test_restart_loop_is_reported_at_once_and_needs_an_operator(world: FakeCluster) -> None:
     moments = (views.CLOCK - 20.0, views.CLOCK - 10.0)
     fallen = views.change(world.cluster, "n2", "host", falls={"nginx": moments})
     world.cluster = views.unit(fallen, "n2", "nginx", "activating")
@@ -208,7 +208,7 @@ def test_restart_loop_is_reported_at_once_and_needs_an_operator(world: World) ->
 def test_heal_report_is_requested_periodically_and_during_problems(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    made = World(tmp_path)
+    made = FakeCluster(tmp_path)
     made.pulse = ()
     with agents(made, monkeypatch) as world:
         world.rounds(4)
@@ -220,9 +220,9 @@ def test_heal_report_is_requested_periodically_and_during_problems(
 
 
 def test_unchanged_problem_stops_the_frequent_checks(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    made = World(tmp_path)
+    made = FakeCluster(tmp_path)
     made.look_seconds = 3600.0
-    monkeypatch.setattr(heal, "RESTLESS_SECONDS", 0.5)
+    monkeypatch.setattr(heal, "FREQUENT_CHECKS_SECONDS", 0.5)
     with agents(made, monkeypatch) as world:
         world.kill("n3")
         world.rounds(2)
@@ -237,7 +237,7 @@ def test_unchanged_problem_stops_the_frequent_checks(tmp_path: Path, monkeypatch
         assert len(world.looks) > looked
 
 
-def test_lease_voted_only_by_peers_blocks_a_repair(world: World) -> None:
+def test_lease_voted_only_by_peers_blocks_a_repair(world: FakeCluster) -> None:
     world.cluster = views.stopped(world.cluster, "n2", "nginx")
     for name in ("n1", "n3"):
         VoteFile(world.places(name).lease).acquire("rotation-1", "upscale", 60.0)
@@ -246,27 +246,27 @@ def test_lease_voted_only_by_peers_blocks_a_repair(world: World) -> None:
     assert "repair failed" in world.events("n2")
 
 
-def test_repairs_a_node_during_a_backup(world: World) -> None:
+def test_repairs_a_node_during_a_backup(world: FakeCluster) -> None:
     world.cluster = views.stopped(world.cluster, "n2", "nginx")
     for name in ("n1", "n2", "n3"):
         VoteFile(world.places(name).lease).acquire("backup", "nightly", 60.0, LeaseMode.NO_CHANGE)
     world.rounds(4)
-    assert world.acts == [("n2", Remedy(START, ("nginx",)))]
+    assert world.acts == [("n2", RepairAction(START, ("nginx",)))]
 
 
-def test_bootstraps_during_a_backup(world: World) -> None:
+def test_bootstraps_during_a_backup(world: FakeCluster) -> None:
     world.cluster = views.outage(7, 9, 8)
     files = [VoteFile(world.places(name).lease) for name in ("n1", "n2", "n3")]
     for file in files:
         file.acquire("backup", "nightly", 60.0, LeaseMode.NO_CHANGE)
     world.rounds(5)
-    assert world.acts == [("n2", Remedy(BOOTSTRAP, (f"{UUID}:9",)))]
+    assert world.acts == [("n2", RepairAction(BOOTSTRAP, (f"{UUID}:9",)))]
     # The healer released its vote, and the backup still has its own.
     for file in files:
         assert [file.release("agent@n2"), file.release("backup")] == [False, True]
 
 
-def test_rollout_is_refused_during_a_repair(world: World) -> None:
+def test_rollout_is_refused_during_a_repair(world: FakeCluster) -> None:
     file = VoteFile(world.places("n1").lease)
     file.acquire("agent@n2", "repair of galera", 60.0, LeaseMode.REPAIR)
     with pytest.raises(LeaseRefused, match="agent@n2"):
@@ -274,10 +274,10 @@ def test_rollout_is_refused_during_a_repair(world: World) -> None:
     file.acquire("backup", "nightly", 60.0, LeaseMode.NO_CHANGE)
 
 
-def test_stopped_service_is_started_and_reported_once(world: World) -> None:
+def test_stopped_service_is_started_and_reported_once(world: FakeCluster) -> None:
     world.cluster = views.stopped(world.cluster, "n2", "nginx")
     world.rounds(4)
-    assert world.acts == [("n2", Remedy(START, ("nginx",)))]
+    assert world.acts == [("n2", RepairAction(START, ("nginx",)))]
     world.cluster = views.healthy()
     world.rounds(1)
     assert world.events("n2") == ["noticed", "repairs", "repaired", "resolved"]
@@ -286,25 +286,25 @@ def test_stopped_service_is_started_and_reported_once(world: World) -> None:
     assert [alert["state"] for alert in world.alerts] == ["noticed", "resolved"]
 
 
-def test_only_the_elected_member_bootstraps(world: World) -> None:
+def test_only_the_elected_member_bootstraps(world: FakeCluster) -> None:
     world.cluster = views.outage(7, 9, 8)
     world.rounds(5)
-    assert world.acts == [("n2", Remedy(BOOTSTRAP, (f"{UUID}:9",)))]
+    assert world.acts == [("n2", RepairAction(BOOTSTRAP, (f"{UUID}:9",)))]
     wait_for(lambda: len(world.alerts) == 1)
     assert world.alerts[0]["incident"] == "test/cluster/database/galera/no primary component"
     assert (world.alerts[0]["node"], world.alerts[0]["human_needed"]) == ("n1", False)
 
 
-def test_does_not_bootstrap_after_the_reports_changed(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_does_not_bootstrap_after_the_reports_changed(world: FakeCluster, monkeypatch: pytest.MonkeyPatch) -> None:
     world.cluster = views.outage(7, 9, 8)
     further = views.reports(views.outage(7, 9, 11))
-    monkeypatch.setattr(galera, "report", lambda config: further[config.name])
+    monkeypatch.setattr(galera, "collect_report", lambda config: further[config.name])
     world.rounds(5)
     assert world.acts == []
     assert "repair failed" in world.events("n2")
 
 
-def test_does_not_bootstrap_while_an_agent_is_down(world: World) -> None:
+def test_does_not_bootstrap_while_an_agent_is_down(world: FakeCluster) -> None:
     world.cluster = views.outage(7, 9, 8)
     world.kill("n3")
     world.rounds(5)
@@ -313,15 +313,15 @@ def test_does_not_bootstrap_while_an_agent_is_down(world: World) -> None:
     assert world.alerts[0]["human_needed"] and "no report from n3" in world.alerts[0]["reason"]
 
 
-def test_two_nodes_do_not_restart_the_same_service_at_once(world: World) -> None:
-    world.cluster = views.silent(views.silent(world.cluster, "n1", "search"), "n2", "search")
+def test_two_nodes_do_not_restart_the_same_service_at_once(world: FakeCluster) -> None:
+    world.cluster = views.hung(views.hung(world.cluster, "n1", "search"), "n2", "search")
     world.slow = 0.3
     world.rounds(6)
     assert world.acts
     assert world.most_at_once == 1
 
 
-def test_lease_taken_after_the_check_blocks_the_repair(world: World) -> None:
+def test_lease_taken_after_the_check_blocks_the_repair(world: FakeCluster) -> None:
     world.cluster = views.stopped(world.cluster, "n2", "nginx")
     VoteFile(world.places("n2").lease).acquire("rotation-1", "upscale", 60.0)
     world.rounds(3)
@@ -329,8 +329,8 @@ def test_lease_taken_after_the_check_blocks_the_repair(world: World) -> None:
     assert "repair failed" in world.events("n2")
 
 
-def test_rollout_with_a_majority_denies_the_healer_the_lease(world: World) -> None:
-    world.cluster = views.silent(world.cluster, "n1", "search")
+def test_rollout_with_a_majority_denies_the_healer_the_lease(world: FakeCluster) -> None:
+    world.cluster = views.hung(world.cluster, "n1", "search")
     for name in ("n2", "n3"):
         VoteFile(world.places(name).lease).acquire("rotation-1", "upscale", 60.0)
     world.rounds(5)
@@ -339,7 +339,7 @@ def test_rollout_with_a_majority_denies_the_healer_the_lease(world: World) -> No
     assert VoteFile(world.places("n1").lease).vote() is None
 
 
-def test_pause_set_after_the_check_blocks_the_repair_and_the_vote(world: World) -> None:
+def test_pause_set_after_the_check_blocks_the_repair_and_the_vote(world: FakeCluster) -> None:
     world.cluster = views.stopped(world.cluster, "n2", "nginx")
     FlagFiles(world.places("n2").pause).set("agent", "alice", 60.0)
     world.rounds(3)
@@ -348,7 +348,7 @@ def test_pause_set_after_the_check_blocks_the_repair_and_the_vote(world: World) 
         world.healers["n2"].answer("n1", "vote", {"purpose": "x", "seconds": 5})
 
 
-def test_vote_is_limited_to_the_sender_and_a_maximum_duration(world: World) -> None:
+def test_vote_is_limited_to_the_sender_and_a_maximum_duration(world: FakeCluster) -> None:
     given = world.healers["n2"].answer("n1", "vote", {"purpose": "x", "seconds": 1e9})
     assert given["owner"] == "agent@n1" and given["expires"] - time.time() < 1000
     with pytest.raises(RuntimeError, match="held by agent@n1"):
@@ -359,7 +359,7 @@ def test_vote_is_limited_to_the_sender_and_a_maximum_duration(world: World) -> N
         world.healers["n2"].answer("n1", "reboot", {})
 
 
-def test_attempt_limit_survives_an_agent_restart(world: World) -> None:
+def test_attempt_limit_survives_an_agent_restart(world: FakeCluster) -> None:
     world.cluster = views.stopped(world.cluster, "n2", "nginx")
     world.rounds(2)
     old = world.healers["n2"]
@@ -370,8 +370,8 @@ def test_attempt_limit_survives_an_agent_restart(world: World) -> None:
 def test_unreadable_incident_file_is_ignored(tmp_path: Path) -> None:
     for text in ("", "[]", '{"a": 1}', '{"a": {"symptom": {}}}'):
         (tmp_path / "memory.json").write_text(text)
-        assert heal.load_memory(tmp_path / "memory.json") == {}
-    assert heal.load_memory(tmp_path / "none.json") == {}
+        assert heal.load_incidents(tmp_path / "memory.json") == {}
+    assert heal.load_incidents(tmp_path / "none.json") == {}
 
 
 def test_validates_the_settings() -> None:

@@ -62,11 +62,11 @@ class FakeProxy:
 
     async def handle(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         command = (await reader.readline()).decode().strip()
-        writer.write(self.answer(command).encode())
+        writer.write(self.parse_response(command).encode())
         await writer.drain()
         writer.close()
 
-    def answer(self, command: str) -> str:
+    def parse_response(self, command: str) -> str:
         if command == "show stat handover 4 -1":
             return f"{HEADER}handover,db_writer,0,{self.switch},1,0,1,,127.0.0.1:3305\n"
         if command == "show stat db_writer 4 -1":
@@ -78,7 +78,7 @@ class FakeProxy:
 
 
 @contextlib.asynccontextmanager
-async def stage(path: Path) -> AsyncIterator[tuple[FakeProxy, HoldPort]]:
+async def running_hold_port(path: Path) -> AsyncIterator[tuple[FakeProxy, HoldPort]]:
     """Run a hold port in front of an echo server."""
     proxy = FakeProxy()
     with socket.create_server(("127.0.0.1", 0)) as free:
@@ -107,10 +107,10 @@ async def stage(path: Path) -> AsyncIterator[tuple[FakeProxy, HoldPort]]:
         stats.close()
 
 
-def on_stage(path: Path, play: Callable[[FakeProxy, HoldPort], Awaitable[None]]) -> None:
+def run_scenario(path: Path, scenario: Callable[[FakeProxy, HoldPort], Awaitable[None]]) -> None:
     async def run() -> None:
-        async with asyncio.timeout(20), stage(path) as (proxy, held):
-            await play(proxy, held)
+        async with asyncio.timeout(20), running_hold_port(path) as (proxy, held):
+            await scenario(proxy, held)
 
     asyncio.run(run())
 
@@ -131,7 +131,7 @@ def test_a_connection_waits_for_the_release_and_then_reaches_the_server(tmp_path
         await asyncio.sleep(0.05)
         assert held.counts == {"waiting": 0, "spliced": {}}
 
-    on_stage(tmp_path, scenario)
+    run_scenario(tmp_path, scenario)
 
 
 def test_a_known_writer_is_not_set_again(tmp_path: Path) -> None:
@@ -143,7 +143,7 @@ def test_a_known_writer_is_not_set_again(tmp_path: Path) -> None:
         assert proxy.orders == []
         writer.close()
 
-    on_stage(tmp_path, scenario)
+    run_scenario(tmp_path, scenario)
 
 
 def test_closes_a_connection_after_the_hold_timeout(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -156,7 +156,7 @@ def test_closes_a_connection_after_the_hold_timeout(tmp_path: Path, monkeypatch:
         assert held.counts == {"waiting": 0, "spliced": {}}
         writer.close()
 
-    on_stage(tmp_path, scenario)
+    run_scenario(tmp_path, scenario)
 
 
 def test_closes_connections_to_a_server_that_went_down(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -170,7 +170,7 @@ def test_closes_connections_to_a_server_that_went_down(tmp_path: Path, monkeypat
         assert await reader.read() == b""
         writer.close()
 
-    on_stage(tmp_path, scenario)
+    run_scenario(tmp_path, scenario)
 
 
 @pytest.fixture
@@ -187,7 +187,7 @@ async def until(held: HoldPort, waiting: int, spliced: int) -> None:
 
 @pytest.mark.usefixtures("one_request_at_a_time")
 def test_held_requests_get_one_extra_slot_per_newer_request(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(hold, "TURN_SECONDS", 60.0)
+    monkeypatch.setattr(hold, "SLOT_SECONDS", 60.0)
     monkeypatch.setattr(hold, "WATCH_SECONDS", 0.01)
 
     async def scenario(proxy: FakeProxy, held: HoldPort) -> None:
@@ -204,13 +204,13 @@ def test_held_requests_get_one_extra_slot_per_newer_request(tmp_path: Path, monk
         for _, writer in visitors:
             writer.close()
 
-    on_stage(tmp_path, scenario)
+    run_scenario(tmp_path, scenario)
 
 
 @pytest.mark.usefixtures("one_request_at_a_time")
 def test_held_requests_are_released_a_few_at_a_time(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A slow request does not delay the next one indefinitely."""
-    monkeypatch.setattr(hold, "TURN_SECONDS", 1.0)
+    monkeypatch.setattr(hold, "SLOT_SECONDS", 1.0)
 
     async def scenario(proxy: FakeProxy, held: HoldPort) -> None:
         proxy.switch = "MAINT"
@@ -226,7 +226,7 @@ def test_held_requests_are_released_a_few_at_a_time(tmp_path: Path, monkeypatch:
         for _, writer in visitors[1:]:
             writer.close()
 
-    on_stage(tmp_path, scenario)
+    run_scenario(tmp_path, scenario)
 
 
 def test_rejects_connections_above_the_limit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -242,7 +242,7 @@ def test_rejects_connections_above_the_limit(tmp_path: Path, monkeypatch: pytest
         first.close()
         second.close()
 
-    on_stage(tmp_path, scenario)
+    run_scenario(tmp_path, scenario)
 
 
 @pytest.mark.usefixtures("one_request_at_a_time")
@@ -262,4 +262,4 @@ def test_overload_limit_excludes_the_wait_for_a_slot(tmp_path: Path, monkeypatch
         assert await reader.read(100) == b"got second"
         second.close()
 
-    on_stage(tmp_path, scenario)
+    run_scenario(tmp_path, scenario)

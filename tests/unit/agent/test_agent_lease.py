@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 
 from trivet.node.agent.lease import LeaseRefused, VoteFile
 from trivet.node.health.facts import LeaseMode
-from trivet.node.services.host.collect import vote as vote_of
+from trivet.node.services.host.collect import parse_vote as vote_of
 
 HANDS_OFF, NO_CHANGE, REPAIR = LeaseMode
 RUNNERS = {"rotation": HANDS_OFF, "converge": HANDS_OFF, "backup": NO_CHANGE, "dump": NO_CHANGE}
@@ -22,7 +22,7 @@ HEALERS = {"agent@n1": REPAIR, "agent@n2": REPAIR}
 OWNERS = {**RUNNERS, **HEALERS}
 
 
-def together(one: str, other: str) -> bool:
+def are_compatible(one: str, other: str) -> bool:
     """Return whether two modes may coexist: only ``repair`` and ``no-change`` do."""
     return {OWNERS[one], OWNERS[other]} == {NO_CHANGE, REPAIR}
 
@@ -46,7 +46,7 @@ def test_conflicting_modes_never_share_the_vote(acts: list[tuple[str, str]]) -> 
                 assert vote.release(owner) == (holders.pop(owner, 0.0) > now)
             else:
                 holders = {name: until for name, until in holders.items() if until > now}
-                free = all(name == owner or together(name, owner) for name in holders)
+                free = all(name == owner or are_compatible(name, owner) for name in holders)
                 try:
                     vote.acquire(owner, "work", 90.0, OWNERS[owner])
                 except LeaseRefused:

@@ -8,7 +8,7 @@ import os
 import pytest
 
 from trivet.node.agent import priority
-from trivet.node.agent.priority import NICENESS, unhurried
+from trivet.node.agent.priority import NICENESS, low_priority
 
 
 class Kernel:
@@ -36,7 +36,7 @@ class Kernel:
 def test_priority_is_low_inside_the_block(root: bool, after: int, monkeypatch: pytest.MonkeyPatch) -> None:
     kernel = Kernel(root)
     monkeypatch.setattr(priority, "os", kernel)
-    with pytest.raises(KeyError), unhurried():
+    with pytest.raises(KeyError), low_priority():
         assert kernel.nice_value == NICENESS
         raise KeyError
     assert kernel.nice_value == after

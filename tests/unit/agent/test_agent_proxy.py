@@ -10,8 +10,8 @@ import pytest
 
 from trivet.node.common.errors import AgentError
 from trivet.node.services.proxy import command as proxy
-from trivet.node.services.proxy.command import configured_places, release, settle, still_true
-from trivet.node.services.proxy.haproxy import DRAINED_ANSWER, TAKING_ANSWER, Runtime, Server
+from trivet.node.services.proxy.command import configured_endpoints, filter_server_state, release, wait_for_primary
+from trivet.node.services.proxy.haproxy import ACTIVE_RESPONSE, DRAINED_RESPONSE, Runtime, Server
 
 HEADER = "# pxname,svname,scur,status,weight,bck,sid,check_status,addr,lastchg\n"
 
@@ -100,10 +100,10 @@ def test_redis_backend_settles_with_exactly_one_primary() -> None:
         ]
 
     views = [seen("one"), seen("one", "two"), seen("two")]
-    assert settle(lambda: views.pop(0), "redis_cache_primary", ["two"])
+    assert wait_for_primary(lambda: views.pop(0), "redis_cache_primary", ["two"])
     assert views == []
-    assert not settle(lambda: seen("one", "two"), "redis_cache_primary", ["two"], seconds=0.06)
-    assert settle(lambda: seen("one", "two"), "db_writer", ["two"])
+    assert not wait_for_primary(lambda: seen("one", "two"), "redis_cache_primary", ["two"], seconds=0.06)
+    assert wait_for_primary(lambda: seen("one", "two"), "db_writer", ["two"])
 
 
 CONFIGURATION = """
@@ -122,9 +122,9 @@ STATE = """1
 
 
 def test_saves_state_only_for_servers_with_an_unchanged_address() -> None:
-    places = configured_places(CONFIGURATION)
+    places = configured_endpoints(CONFIGURATION)
     assert places == {("web", "one"): "10.0.0.1:8080", ("web", "two"): "10.0.0.2:8081"}
-    kept = still_true(STATE, places).splitlines()
+    kept = filter_server_state(STATE, places).splitlines()
     assert kept[:2] == STATE.splitlines()[:2]
     assert [line.split()[:7] for line in kept[2:]] == [["3", "web", "1", "one", "10.0.0.1", "0", "8080"]]
 
@@ -133,11 +133,11 @@ def test_saves_state_only_for_servers_with_an_unchanged_address() -> None:
 def former(monkeypatch: pytest.MonkeyPatch) -> list[Runtime]:
     """HAProxy's old workers. Empty unless a test adds some."""
     found: list[Runtime] = []
-    monkeypatch.setattr(proxy, "former_workers", lambda: found)
+    monkeypatch.setattr(proxy, "list_old_workers", lambda: found)
     return found
 
 
-class Former(Runtime):
+class FakeOldWorker(Runtime):
     """An old worker with sessions on the server ``one``."""
 
     def __init__(self, sessions: int) -> None:
@@ -153,12 +153,12 @@ class Former(Runtime):
 def test_counts_sessions_of_old_workers_as_active(
     former: list[Runtime], monkeypatch: pytest.MonkeyPatch, runtime: FakeRuntime
 ) -> None:
-    monkeypatch.setattr(proxy, "ask_agent", lambda _question: None)
+    monkeypatch.setattr(proxy, "query_local_agent", lambda _question: None)
     runtime.weights["one"] = 0
     hold = argparse.Namespace(backend="redis_session_primary", wait=0.0)
     assert proxy.run_hold(hold, {})["in_flight"] == 0
     assert wait_idle("one") == {"done": True, "why": ""}
-    former.append(Former(2))
+    former.append(FakeOldWorker(2))
     assert proxy.run_hold(hold, {})["in_flight"] == 2
     assert wait_idle("one") == {"done": False, "why": "web: 2 sessions"}
 
@@ -169,16 +169,16 @@ def server(backend: str, *, weight: int = 100, sessions: int = 0, status: str = 
 
 def test_server_is_used_when_up_in_all_requested_backends() -> None:
     servers = [server("web"), server("db_reader"), server("redis_cache_primary", status="DOWN")]
-    assert proxy.not_used(servers, ["web", "db_reader"]) == ""
-    assert proxy.not_used(servers, ["web", "search"]) == "search missing"
-    assert proxy.not_used([server("web", weight=0)], ["web"]) == "web DRAIN"
+    assert proxy.unused_reason(servers, ["web", "db_reader"]) == ""
+    assert proxy.unused_reason(servers, ["web", "search"]) == "search missing"
+    assert proxy.unused_reason([server("web", weight=0)], ["web"]) == "web DRAIN"
 
 
 def test_server_is_idle_when_drained_and_without_sessions() -> None:
     drained = [server("web", weight=0), server("redis_cache_primary", weight=0, sessions=3)]
-    assert proxy.not_idle(drained, ["web"]) == ""
-    assert proxy.not_idle([server("web", weight=0, sessions=1)], ["web"]) == "web: 1 sessions"
-    assert proxy.not_idle([server("web", weight=0), server("search")], ["web"]) == "search UP"
+    assert proxy.not_idle_reason(drained, ["web"]) == ""
+    assert proxy.not_idle_reason([server("web", weight=0, sessions=1)], ["web"]) == "web: 1 sessions"
+    assert proxy.not_idle_reason([server("web", weight=0), server("search")], ["web"]) == "search UP"
 
 
 def test_wait_returns_the_reason_on_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -214,9 +214,9 @@ def test_idle_wait_applies_the_drain_immediately(monkeypatch: pytest.MonkeyPatch
 
     def drained(question: str, address: str) -> str:
         asked.append((question, address))
-        return DRAINED_ANSWER
+        return DRAINED_RESPONSE
 
-    monkeypatch.setattr(proxy, "agent_answer", drained)
+    monkeypatch.setattr(proxy, "query_agent", drained)
     assert wait_idle("two") == {"done": False, "why": "web UP"}
     # Set only once, so that a later undrain is not overridden.
     assert runtime.orders == ["set server web/two weight 0%"]
@@ -228,11 +228,11 @@ def test_idle_wait_applies_the_drain_immediately(monkeypatch: pytest.MonkeyPatch
     assert len(runtime.orders) == 1
 
 
-@pytest.mark.parametrize("said", [None, "", TAKING_ANSWER])
+@pytest.mark.parametrize("said", [None, "", ACTIVE_RESPONSE])
 def test_a_server_whose_agent_does_not_confirm_the_drain_is_left_in_use(
     said: str | None, monkeypatch: pytest.MonkeyPatch, runtime: FakeRuntime
 ) -> None:
-    monkeypatch.setattr(proxy, "agent_answer", lambda *_: said)
+    monkeypatch.setattr(proxy, "query_agent", lambda *_: said)
     assert wait_idle("two") == {"done": False, "why": "web UP"}
     assert runtime.orders == []
 
@@ -240,5 +240,5 @@ def test_a_server_whose_agent_does_not_confirm_the_drain_is_left_in_use(
 def test_query_returns_none_when_the_agent_is_down(monkeypatch: pytest.MonkeyPatch) -> None:
     with socket.create_server(("127.0.0.1", 0)) as free:
         monkeypatch.setattr(proxy, "CHECK_PORT", free.getsockname()[1])
-    assert proxy.agent_answer("web", "127.0.0.1") is None
-    assert proxy.ask_agent("held") is None
+    assert proxy.query_agent("web", "127.0.0.1") is None
+    assert proxy.query_local_agent("held") is None

@@ -17,8 +17,8 @@ from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import NoAnswer
 from trivet.node.services.redis import command as redis
 from trivet.node.services.redis import flags as redis_flags
-from trivet.node.services.redis.collect import RedisRefusal
-from trivet.node.services.redis.command import WITHHELD, Failover, RolesUnknown
+from trivet.node.services.redis.collect import RedisReplyError
+from trivet.node.services.redis.command import BLOCKED_COMMAND, Failover, UnknownPrimaryError
 from trivet.node.specs import redis as contract
 
 ADDRESSES = ONE, TWO, THREE = ("10.0.0.1", "10.0.0.2", "10.0.0.3")
@@ -37,7 +37,7 @@ CONFIG = NodeConfig.from_mapping(NODE)
 STATES = ("wait_start", "select_slave", "send_slaveof_noone", "wait_promotion")
 
 
-class World:
+class FakeCluster:
     """Three instances and three Sentinels. The first Sentinel advances its failover by one step per query."""
 
     def __init__(self) -> None:
@@ -67,7 +67,7 @@ class World:
         self.told.append(f"{address} {' '.join(words)}")
         if words[0] == "REPLICAOF":
             if address in self.stubborn:
-                raise RedisRefusal("NOPERM no permissions")
+                raise RedisReplyError("NOPERM no permissions")
             if address in self.stalled:
                 # It has received the command, and executes it when it resumes.
                 raise NoAnswer(f"{address}:{port}: timed out")
@@ -120,9 +120,9 @@ class World:
 
 
 @pytest.fixture
-def world(monkeypatch: pytest.MonkeyPatch) -> World:
-    made = World()
-    monkeypatch.setattr(redis, "ask", made.ask)
+def world(monkeypatch: pytest.MonkeyPatch) -> FakeCluster:
+    made = FakeCluster()
+    monkeypatch.setattr(redis, "send_command", made.ask)
     monkeypatch.setattr(redis, "POLL_SECONDS", 0.001)
     monkeypatch.setattr(redis, "CATCH_UP_SECONDS", 0.05)
     monkeypatch.setattr(redis, "FOLLOW_SECONDS", 0.05)
@@ -135,14 +135,16 @@ def noted(tmp_path: Path) -> FlagFiles:
 
 
 @pytest.fixture
-def failover(world: World, noted: FlagFiles) -> Failover:
+def failover(world: FakeCluster, noted: FlagFiles) -> Failover:
     return Failover(CONFIG, "cache", 0.2, noted)
 
 
-def test_sentinel_selects_a_replica_without_promoting_it(world: World, noted: FlagFiles, failover: Failover) -> None:
+def test_sentinel_selects_a_replica_without_promoting_it(
+    world: FakeCluster, noted: FlagFiles, failover: Failover
+) -> None:
     answer = failover.nominate("a run")
     assert (answer["to"], answer["usable_seconds"]) == ("two", 10.0)
-    withheld = f"Sentinel SLAVEOF is {WITHHELD}"
+    withheld = f"Sentinel SLAVEOF is {BLOCKED_COMMAND}"
     assert world.told == [withheld, "Sentinel FAILOVER", withheld, "Sentinel SLAVEOF is SLAVEOF"]
     assert world.following == {ONE: None, TWO: ONE, THREE: ONE}
     flag = noted.get("cache")
@@ -151,7 +153,7 @@ def test_sentinel_selects_a_replica_without_promoting_it(world: World, noted: Fl
     assert flag.expires - time.time() == pytest.approx(10.0, abs=1)
 
 
-def test_redis_promotes_the_nominated_replica(world: World, noted: FlagFiles, failover: Failover) -> None:
+def test_redis_promotes_the_nominated_replica(world: FakeCluster, noted: FlagFiles, failover: Failover) -> None:
     failover.nominate("a run")
     world.told.clear()
     answer = failover.run("two")
@@ -166,7 +168,7 @@ def test_redis_promotes_the_nominated_replica(world: World, noted: FlagFiles, fa
     assert noted.names() == []
 
 
-def test_no_promotion_without_a_nomination(world: World, noted: FlagFiles, failover: Failover) -> None:
+def test_no_promotion_without_a_nomination(world: FakeCluster, noted: FlagFiles, failover: Failover) -> None:
     with pytest.raises(AgentError, match=r"two is not nominated .* `trivet-agent redis nominate cache` first"):
         failover.run("two")
     failover.nominate("a run")
@@ -179,7 +181,7 @@ def test_no_promotion_without_a_nomination(world: World, noted: FlagFiles, failo
     assert not any("REPLICAOF" in words for words in world.told)
 
 
-def test_a_replica_that_lacks_writes_does_not_become_the_primary(world: World, failover: Failover) -> None:
+def test_a_replica_that_lacks_writes_does_not_become_the_primary(world: FakeCluster, failover: Failover) -> None:
     failover.nominate("a run")
     world.lagging = 1
     with pytest.raises(AgentError, match="cache: two did not catch up within"):
@@ -188,7 +190,7 @@ def test_a_replica_that_lacks_writes_does_not_become_the_primary(world: World, f
     assert world.told[-1] == f"{ONE} CLIENT UNPAUSE"
 
 
-def test_reports_the_error_from_redis(world: World, failover: Failover) -> None:
+def test_reports_the_error_from_redis(world: FakeCluster, failover: Failover) -> None:
     failover.nominate("a run")
     world.stubborn = {TWO}
     with pytest.raises(AgentError, match="cache: cannot promote two: NOPERM no permissions"):
@@ -196,15 +198,15 @@ def test_reports_the_error_from_redis(world: World, failover: Failover) -> None:
     assert world.told[-1] == f"{ONE} CLIENT UNPAUSE"
 
 
-def test_writes_stay_paused_while_the_promotion_is_uncertain(world: World, failover: Failover) -> None:
+def test_writes_stay_paused_while_the_promotion_is_uncertain(world: FakeCluster, failover: Failover) -> None:
     failover.nominate("a run")
     world.stalled = {TWO}
-    with pytest.raises(RolesUnknown, match="two did not respond to the promotion"):
+    with pytest.raises(UnknownPrimaryError, match="two did not respond to the promotion"):
         failover.run("two")
     assert f"{ONE} CLIENT UNPAUSE" not in world.told
 
 
-def test_follows_a_replica_that_was_promoted_without_confirming(world: World, failover: Failover) -> None:
+def test_follows_a_replica_that_was_promoted_without_confirming(world: FakeCluster, failover: Failover) -> None:
     failover.nominate("a run")
     world.slow = {TWO}
     failover.run("two")
@@ -212,10 +214,12 @@ def test_follows_a_replica_that_was_promoted_without_confirming(world: World, fa
 
 
 @pytest.mark.parametrize("how", ["stubborn", "stalled"])
-def test_writes_stay_paused_on_an_old_primary_that_does_not_follow(how: str, world: World, failover: Failover) -> None:
+def test_writes_stay_paused_on_an_old_primary_that_does_not_follow(
+    how: str, world: FakeCluster, failover: Failover
+) -> None:
     failover.nominate("a run")
     setattr(world, how, {ONE})
-    with pytest.raises(RolesUnknown, match="the old primary was not demoted within"):
+    with pytest.raises(UnknownPrimaryError, match="the old primary was not demoted within"):
         failover.run("two")
     # Retried, and never unpaused: any write that it acknowledged now would be lost.
     assert world.told.count(f"{ONE} REPLICAOF {TWO} 6380") > 1
@@ -223,16 +227,16 @@ def test_writes_stay_paused_on_an_old_primary_that_does_not_follow(how: str, wor
 
 
 def test_ignores_a_nomination_that_sentinel_aborted(
-    world: World, failover: Failover, monkeypatch: pytest.MonkeyPatch
+    world: FakeCluster, failover: Failover, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     failover.nominate("a run")
-    caught_up = failover._caught_up
+    caught_up = failover._is_caught_up
 
     def late(old: str, new: str) -> bool:
         world.step = None
         return caught_up(old, new)
 
-    monkeypatch.setattr(failover, "_caught_up", late)
+    monkeypatch.setattr(failover, "_is_caught_up", late)
     with pytest.raises(AgentError, match="two is not nominated"):
         failover.run("two")
     assert not any("REPLICAOF" in words for words in world.told)
@@ -240,26 +244,26 @@ def test_ignores_a_nomination_that_sentinel_aborted(
 
 
 def test_sentinel_cannot_promote_after_a_selection_timeout(
-    world: World, noted: FlagFiles, failover: Failover, monkeypatch: pytest.MonkeyPatch
+    world: FakeCluster, noted: FlagFiles, failover: Failover, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(redis, "CHOICE_SECONDS", 0.02)
+    monkeypatch.setattr(redis, "SELECTION_SECONDS", 0.02)
     monkeypatch.setattr(redis_flags, "NOMINATION_DIRECTORY", noted.directory)
     world.stands_still = True
     with pytest.raises(AgentError, match=r"cannot re-enable promotions for cache: .* in state wait_start"):
         failover.nominate("a run")
-    assert world.slaveof == WITHHELD
+    assert world.slaveof == BLOCKED_COMMAND
     # The expiry timer does not lift the block either until the selection has ended.
-    cleared, failed = flags.undo(redis_flags.look_nominations(NODE), NODE)
-    assert (cleared, len(failed), world.slaveof) == ([], 1, WITHHELD)
+    cleared, failed = flags.clear_flags(redis_flags.list_nominations(NODE), NODE)
+    assert (cleared, len(failed), world.slaveof) == ([], 1, BLOCKED_COMMAND)
     world.stands_still = False
     while world.step != 3:
         world.master()
     assert "Sentinel promoted" not in world.told
-    assert flags.undo(redis_flags.look_nominations(NODE), NODE)[1] == []
+    assert flags.clear_flags(redis_flags.list_nominations(NODE), NODE)[1] == []
     assert (world.slaveof, noted.names()) == ("SLAVEOF", [])
 
 
-def test_refuses_while_sentinel_is_in_tilt_mode(world: World, noted: FlagFiles, failover: Failover) -> None:
+def test_refuses_while_sentinel_is_in_tilt_mode(world: FakeCluster, noted: FlagFiles, failover: Failover) -> None:
     world.tilt = True
     with pytest.raises(AgentError, match="in TILT"):
         failover.nominate("a run")
@@ -267,7 +271,7 @@ def test_refuses_while_sentinel_is_in_tilt_mode(world: World, noted: FlagFiles, 
 
 
 def test_skips_a_primary_that_moved_during_the_wait(
-    world: World, failover: Failover, monkeypatch: pytest.MonkeyPatch
+    world: FakeCluster, failover: Failover, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def moved() -> bool:
         world.sentinels = dict.fromkeys(ADDRESSES, TWO)
@@ -279,21 +283,23 @@ def test_skips_a_primary_that_moved_during_the_wait(
     assert world.told == []
 
 
-def test_standalone_failover_nominates_first(world: World, noted: FlagFiles, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_standalone_failover_nominates_first(
+    world: FakeCluster, noted: FlagFiles, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(redis, "NOMINATION_DIRECTORY", noted.directory)
     args = argparse.Namespace(instance="cache", to=None, owner="by hand", timeout=0.2)
     assert redis.run_failover(args, NODE)["to"] == "two"
     assert "Sentinel FAILOVER" in world.told
 
 
-def test_sentinel_may_promote_again_when_it_finds_no_replica(world: World, failover: Failover) -> None:
+def test_sentinel_may_promote_again_when_it_finds_no_replica(world: FakeCluster, failover: Failover) -> None:
     world.candidate = None
     with pytest.raises(AgentError, match="cache: Sentinel found no replica"):
         failover.nominate("a run")
     assert world.slaveof == "SLAVEOF"
 
 
-def test_waits_for_a_running_failover(world: World, failover: Failover) -> None:
+def test_waits_for_a_running_failover(world: FakeCluster, failover: Failover) -> None:
     world.step, world.candidate = 0, None
     with pytest.raises(AgentError, match="Sentinel found no replica"):
         failover.nominate("a run")
@@ -305,7 +311,7 @@ def test_waits_for_a_running_failover(world: World, failover: Failover) -> None:
     assert world.told.count("Sentinel FAILOVER") == 1
 
 
-def test_nothing_is_done_while_the_sentinels_disagree(world: World, noted: FlagFiles, failover: Failover) -> None:
+def test_nothing_is_done_while_the_sentinels_disagree(world: FakeCluster, noted: FlagFiles, failover: Failover) -> None:
     world.sentinels[THREE] = TWO
     with pytest.raises(AgentError, match="Sentinels disagree"):
         failover.nominate("a run")
@@ -313,14 +319,14 @@ def test_nothing_is_done_while_the_sentinels_disagree(world: World, noted: FlagF
     assert noted.names() == []
 
 
-def test_refuses_when_the_local_sentinel_is_not_responding(world: World, failover: Failover) -> None:
+def test_refuses_when_the_local_sentinel_is_not_responding(world: FakeCluster, failover: Failover) -> None:
     world.silent.add((ONE, contract.SENTINEL_PORT.default))
     with pytest.raises(AgentError, match=r"INFO sentinel: 10\.0\.0\.1:26379: timed out"):
         failover.nominate("a run")
     assert world.told == []
 
 
-def test_the_sentinels_and_replicas_are_waited_for_after_the_release(world: World, failover: Failover) -> None:
+def test_the_sentinels_and_replicas_are_waited_for_after_the_release(world: FakeCluster, failover: Failover) -> None:
     failover.nominate("a run")
     failover.run("two")
     with pytest.raises(AgentError, match="Sentinels did not agree"):
@@ -335,7 +341,7 @@ def test_the_sentinels_and_replicas_are_waited_for_after_the_release(world: Worl
     assert world.told == [f"{address} CONFIG REWRITE" for address in ADDRESSES]
 
 
-def test_does_not_wait_for_an_unreachable_instance(world: World, failover: Failover) -> None:
+def test_does_not_wait_for_an_unreachable_instance(world: FakeCluster, failover: Failover) -> None:
     world.following = {ONE: TWO, TWO: None, THREE: TWO}
     world.sentinels = dict.fromkeys(ADDRESSES, TWO)
     world.silent.add((THREE, 6380))
@@ -349,26 +355,26 @@ def test_settle_rejects_an_unknown_node(failover: Failover) -> None:
 
 
 def test_stale_nomination_is_listed_and_cleared(
-    world: World, noted: FlagFiles, monkeypatch: pytest.MonkeyPatch
+    world: FakeCluster, noted: FlagFiles, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(redis_flags, "NOMINATION_DIRECTORY", noted.directory)
     noted.set("session", "a run", -1.0)
-    world.slaveof = WITHHELD
-    (listed,) = redis_flags.look_nominations(NODE)
+    world.slaveof = BLOCKED_COMMAND
+    (listed,) = redis_flags.list_nominations(NODE)
     assert (listed.kind, listed.subject, listed.owner, listed.expired) == ("nomination", "session", "a run", True)
-    cleared, failed = flags.undo([listed], NODE)
+    cleared, failed = flags.clear_flags([listed], NODE)
     assert (len(cleared), failed) == (1, [])
     assert world.slaveof == "SLAVEOF"
     assert noted.names() == []
 
 
 def test_nomination_stays_listed_until_sentinel_responds(
-    world: World, noted: FlagFiles, monkeypatch: pytest.MonkeyPatch
+    world: FakeCluster, noted: FlagFiles, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(redis_flags, "NOMINATION_DIRECTORY", noted.directory)
     noted.set("cache", "a run", -1.0)
     world.silent.add((ONE, contract.SENTINEL_PORT.default))
-    cleared, failed = flags.undo(redis_flags.look_nominations(NODE), NODE)
+    cleared, failed = flags.clear_flags(redis_flags.list_nominations(NODE), NODE)
     assert cleared == []
     assert "cannot re-enable promotions for cache: the local Sentinel is not responding" in failed[0]
     assert noted.names() == ["cache"]

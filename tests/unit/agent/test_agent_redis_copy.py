@@ -11,10 +11,10 @@ from tests.unit import agent_views as views
 from trivet.node.agent.symptoms import symptoms
 from trivet.node.common.command import ProgramFailed, run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.common.symptom import Remedy, Symptom
-from trivet.node.services.redis import fresh_copy as redis_copy
+from trivet.node.common.symptom import RepairAction, Symptom
+from trivet.node.services.redis import resync as redis_copy
 from trivet.node.services.redis.facts import RedisFacts, RedisInstance, SentinelView
-from trivet.node.services.redis.repair import FRESH_COPY
+from trivet.node.services.redis.repair import RESYNC
 
 PRIMARY = RedisInstance(role="master", used_memory=1000)
 REPLICA = RedisInstance(role="slave", primary_address="10.0.0.1", primary_link_up=True)
@@ -29,7 +29,7 @@ def flapping(cluster: views.Cluster, name: str, unit: str = "redis-session") -> 
 
 def test_crashing_replica_is_resynchronized_one_node_at_a_time() -> None:
     found = flapping(views.healthy(), "n2")
-    assert found.remedy == Remedy(FRESH_COPY, ("session", "10.0.0.1"))
+    assert found.remedy == RepairAction(RESYNC, ("session", "10.0.0.1"))
     assert found.alone
 
 
@@ -86,7 +86,7 @@ class Node:
         return self.instances.get(address)
 
     def take_anew(self, primary: str = "10.0.0.1") -> str:
-        return redis_copy.take_anew("session", primary, views.config(2), self.folder)
+        return redis_copy.resync_replica("session", primary, views.config(2), self.folder)
 
     @property
     def untouched(self) -> bool:
@@ -99,7 +99,7 @@ class Node:
 def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Node:
     made = Node(tmp_path)
     monkeypatch.setattr(redis_copy, "run_command", made.command)
-    monkeypatch.setattr(redis_copy, "_ask", made.ask)
+    monkeypatch.setattr(redis_copy, "_query_instance", made.ask)
     monkeypatch.setattr(redis_copy, "POLL_SECONDS", 0.01)
     monkeypatch.setattr(redis_copy, "COPY_SECONDS", 0.1)
     return made
@@ -125,9 +125,9 @@ def test_damaged_files_are_kept_and_the_instance_starts_without_them(node: Node)
 @pytest.mark.parametrize("engine", ["redis", "valkey"])
 def test_checks_the_files_with_the_engine_specific_tool(node: Node, engine: str) -> None:
     manifest = node.home / "appendonlydir" / "appendonly.aof.manifest"
-    assert list(redis_copy.checks(node.home, engine)) == [[f"{engine}-check-aof", str(manifest)]]
+    assert list(redis_copy.check_commands(node.home, engine)) == [[f"{engine}-check-aof", str(manifest)]]
     manifest.unlink()
-    assert list(redis_copy.checks(node.home, engine)) == [[f"{engine}-check-rdb", str(node.home / "dump.rdb")]]
+    assert list(redis_copy.check_commands(node.home, engine)) == [[f"{engine}-check-rdb", str(node.home / "dump.rdb")]]
 
 
 def test_intact_files_stay_and_the_instance_is_started(node: Node) -> None:
@@ -211,5 +211,5 @@ def test_reports_a_resync_that_does_not_complete(node: Node) -> None:
 def test_a_bounded_number_of_sets_is_kept(node: Node) -> None:
     for moment in ("20260101T000000Z", "20260102T000000Z", "20260103T000000Z"):
         (node.home / "damaged" / moment).mkdir(parents=True)
-    place = Path(redis_copy.set_aside(node.home))
+    place = Path(redis_copy.quarantine_files(node.home))
     assert sorted(path.name for path in (node.home / "damaged").iterdir()) == ["20260103T000000Z", place.name]

@@ -15,16 +15,16 @@ from tests.unit.agent_views import CLOCK, NAMES, UUID, Cluster
 from trivet.node.agent.repair import (
     Action,
     Decision,
+    IncidentEvent,
     Memory,
-    News,
     Policy,
     decide,
     memory_from_dict,
     memory_to_dict,
-    owner,
+    repair_leader,
 )
 from trivet.node.agent.symptoms import symptoms
-from trivet.node.common.symptom import KILL, START, Remedy, View
+from trivet.node.common.symptom import KILL, START, RepairAction, View
 from trivet.node.health.facts import Flag, LeaseMode
 from trivet.node.services.database.election import elect
 from trivet.node.services.database.facts import HUGE_ROWS, Client, DatabaseFacts
@@ -56,7 +56,7 @@ def acts(view: View, looks: int = 14) -> list[Action]:
     return [action for decision in watch(view, looks) for action in decision.actions]
 
 
-def remedies(view: View, looks: int = 15) -> set[tuple[str, tuple[str, ...]]]:
+def repair_actions(view: View, looks: int = 15) -> set[tuple[str, tuple[str, ...]]]:
     return {
         (action.symptom.remedy.kind, action.symptom.remedy.arguments)
         for action in acts(view, looks)
@@ -127,7 +127,7 @@ def clusters(draw: st.DrawFn) -> Cluster:
     return cluster
 
 
-def everybody(cluster: Cluster) -> dict[str, list[Action]]:
+def actions_by_node(cluster: Cluster) -> dict[str, list[Action]]:
     return {name: acts(views.view(cluster, name)) for name in NAMES}
 
 
@@ -316,7 +316,7 @@ def test_mount_that_rejects_writes_is_not_remounted() -> None:
 def test_many_hung_services_mean_overload() -> None:
     cluster = views.healthy()
     for service in ("database", "cache", "search"):
-        cluster = views.silent(cluster, "n2", service)
+        cluster = views.hung(cluster, "n2", service)
     assert acts(views.view(cluster, "n2")) == []
     told = [notice for decision in watch(views.view(cluster, "n2"), 5) for notice in decision.notices]
     assert len(told) == 3 and all("overloaded" in notice.symptom.reason for notice in told)
@@ -364,7 +364,7 @@ def test_a_service_that_stays_down_is_started(unit: str) -> None:
     ],
 )
 def test_hung_service_is_restarted_after_consecutive_checks(service: str, units: tuple[str, ...]) -> None:
-    hung, healthy = views.view(views.silent(views.healthy(), "n2", service), "n2"), views.view(views.healthy(), "n2")
+    hung, healthy = views.view(views.hung(views.healthy(), "n2", service), "n2"), views.view(views.healthy(), "n2")
     memory: Memory = {}
     for number, view in enumerate([hung, hung, hung, healthy, hung, hung, hung]):
         decision = decide(view, memory, 1000.0 + number * LOOK_SECONDS, POLICY)
@@ -376,17 +376,17 @@ def test_hung_service_is_restarted_after_consecutive_checks(service: str, units:
 
 
 def test_hung_proxy_is_restarted_sooner() -> None:
-    cluster = views.silent(views.healthy(), "n2", "proxies")
+    cluster = views.hung(views.healthy(), "n2", "proxies")
     first, second = watch(views.view(cluster, "n2"), 2)
     assert first.actions == ()
-    assert [action.symptom.remedy for action in second.actions] == [Remedy(KILL, ("haproxy",))]
+    assert [action.symptom.remedy for action in second.actions] == [RepairAction(KILL, ("haproxy",))]
     assert all(action.needs_lease for action in second.actions)
     assert acts(views.view(cluster, "n1")) == []
 
 
 def test_hung_keepalived_is_killed_if_a_peer_can_take_the_addresses() -> None:
     cluster = views.change(views.healthy(), "n2", "gateway", keepalived_silent=30.0)
-    assert remedies(views.view(cluster, "n2")) == {(KILL, ("keepalived",))}
+    assert repair_actions(views.view(cluster, "n2")) == {(KILL, ("keepalived",))}
     assert acts(views.view(cluster, "n1")) == []
     for name in ("n1", "n3"):
         cluster = views.change(cluster, name, "gateway", keepalived_silent=30.0)
@@ -394,9 +394,9 @@ def test_hung_keepalived_is_killed_if_a_peer_can_take_the_addresses() -> None:
 
 
 def test_last_serving_node_is_not_killed() -> None:
-    cluster = views.silent(views.silent(views.healthy(), "n1", "search"), "n2", "search")
-    assert remedies(views.view(cluster, "n1")) == {(KILL, ("opensearch",))}
-    cluster = views.silent(cluster, "n3", "search")
+    cluster = views.hung(views.hung(views.healthy(), "n1", "search"), "n2", "search")
+    assert repair_actions(views.view(cluster, "n1")) == {(KILL, ("opensearch",))}
+    cluster = views.hung(cluster, "n3", "search")
     for name in NAMES:
         assert acts(views.view(cluster, name)) == []
     decisions = watch(views.view(cluster, "n1"), 5)
@@ -405,31 +405,31 @@ def test_last_serving_node_is_not_killed() -> None:
 
 
 def test_single_node_needs_no_serving_peer() -> None:
-    cluster = views.silent(views.healthy(1), "n1", "search")
-    assert remedies(views.view(cluster, "n1")) == {(KILL, ("opensearch",))}
-    assert remedies(views.view(views.database_down(views.healthy(1), "n1"), "n1")) == {(START, ("mariadb",))}
+    cluster = views.hung(views.healthy(1), "n1", "search")
+    assert repair_actions(views.view(cluster, "n1")) == {(KILL, ("opensearch",))}
+    assert repair_actions(views.view(views.database_down(views.healthy(1), "n1"), "n1")) == {(START, ("mariadb",))}
 
 
 def test_restarts_brick_self_heal_daemon_and_mount() -> None:
     cluster = views.healthy()
     for facts in ({"brick_online": False}, {"self_heal_online": False}):
         broken = views.change(cluster, "n2", "files", **facts)
-        assert remedies(views.view(broken, "n2")) == {(START_BRICK, ())}
+        assert repair_actions(views.view(broken, "n2")) == {(START_BRICK, ())}
     # With a frozen brick, the heal report hangs too.
     unheard = {"bricks_unheard": ("10.0.0.2",), "heal": (), "heal_error": "gluster did not end in 3.0 s"}
-    assert remedies(views.view(views.change(cluster, "n2", "files", **unheard), "n2")) == {(RESTART_BRICK, ())}
-    assert remedies(views.view(views.change(cluster, "n1", "files", **unheard), "n1")) == set()
+    assert repair_actions(views.view(views.change(cluster, "n2", "files", **unheard), "n2")) == {(RESTART_BRICK, ())}
+    assert repair_actions(views.view(views.change(cluster, "n1", "files", **unheard), "n1")) == set()
     two = views.change(cluster, "n2", "files", bricks_unheard=("10.0.0.1", "10.0.0.2"))
-    assert remedies(views.view(two, "n2")) == set(), "the other two copies must be there"
+    assert repair_actions(views.view(two, "n2")) == set(), "the other two copies must be there"
     lost = views.change(cluster, "n2", "files", mounted=False, writable=False)
-    assert remedies(views.view(lost, "n2")) == {(KILL, ("trivet-shared",))}
+    assert repair_actions(views.view(lost, "n2")) == {(KILL, ("trivet-shared",))}
 
 
 def test_one_node_lifts_an_allocation_limit_without_an_owner() -> None:
     cluster = views.healthy()
     for name in NAMES:
         cluster = views.change(cluster, name, "search", allocation="primaries")
-    acting = {name: remedies(views.view(cluster, name)) for name in NAMES}
+    acting = {name: repair_actions(views.view(cluster, name)) for name in NAMES}
     assert acting == {"n1": {(ALLOW_ALLOCATION, ())}, "n2": set(), "n3": set()}
     owned = Flag(owner="alice", expires=CLOCK + 60)
     for name in NAMES:
@@ -441,7 +441,7 @@ def test_retries_failed_allocations_when_no_shard_moves() -> None:
     cluster = views.healthy()
     for name in NAMES:
         cluster = views.change(cluster, name, "search", unassigned_shards=2, status="yellow")
-    assert remedies(views.view(cluster, "n1")) == {(RETRY_ALLOCATION, ())}
+    assert repair_actions(views.view(cluster, "n1")) == {(RETRY_ALLOCATION, ())}
     for busy in ({"initializing_shards": 1}, {"relocating_shards": 1}, {"delayed_shards": 1}, {"nodes": 2}):
         assert acts(views.view(views.change(cluster, "n1", "search", **busy), "n1")) == []
 
@@ -454,7 +454,7 @@ def second_primary() -> Cluster:
 
 def test_a_second_redis_primary_follows_the_one_that_most_sentinels_name() -> None:
     cluster = second_primary()
-    assert remedies(views.view(cluster, "n2")) == {(FOLLOW, ("cache", "10.0.0.1"))}
+    assert repair_actions(views.view(cluster, "n2")) == {(FOLLOW, ("cache", "10.0.0.1"))}
     assert acts(views.view(cluster, "n1")) == [] == acts(views.view(cluster, "n3"))
 
 
@@ -476,7 +476,7 @@ def test_primary_is_not_demoted_by_a_minority_of_sentinels() -> None:
 @given(clusters())
 def test_at_most_one_primary_is_left_without_being_demoted(cluster: Cluster) -> None:
     """Regardless of what the Sentinels report, the primary that a node is told to follow is not demoted."""
-    acting = everybody(cluster)
+    acting = actions_by_node(cluster)
     for instance in ("cache", "session"):
         demoted, followed = set(), set()
         for name, actions in acting.items():
@@ -513,10 +513,10 @@ def test_isolated_agent_makes_no_cluster_repair(cluster: Cluster, name: str) -> 
 
 def test_repair_leader_is_the_lowest_eligible_node() -> None:
     cluster = views.healthy()
-    assert owner(views.view(cluster, "n3")) == "n1"
-    assert owner(views.view(cluster, "n3", heard={"n2"})) == "n2"
-    assert owner(views.view(cluster, "n3", heard=set())) is None
-    assert owner(views.view(views.paused(cluster, "n1"), "n3")) == "n2"
+    assert repair_leader(views.view(cluster, "n3")) == "n1"
+    assert repair_leader(views.view(cluster, "n3", heard={"n2"})) == "n2"
+    assert repair_leader(views.view(cluster, "n3", heard=set())) is None
+    assert repair_leader(views.view(views.paused(cluster, "n1"), "n3")) == "n2"
 
 
 # ---------------------------------------------------------------- Galera after an outage
@@ -527,7 +527,7 @@ def test_repair_leader_is_the_lowest_eligible_node() -> None:
 def test_only_the_elected_member_bootstraps_and_only_after_an_outage(cluster: Cluster) -> None:
     reports = views.reports(cluster)
     winners = []
-    for name, actions in everybody(cluster).items():
+    for name, actions in actions_by_node(cluster).items():
         for action in actions:
             remedy = action.symptom.remedy
             if remedy is None or remedy.kind not in (BOOTSTRAP, SETTLE):
@@ -543,7 +543,7 @@ def test_only_the_elected_member_bootstraps_and_only_after_an_outage(cluster: Cl
 
 def test_after_a_clean_stop_of_all_the_most_advanced_bootstraps() -> None:
     cluster = views.outage(7, 9, 8)
-    acting = {name: remedies(views.view(cluster, name)) for name in NAMES}
+    acting = {name: repair_actions(views.view(cluster, name)) for name in NAMES}
     assert acting == {"n1": set(), "n2": {(BOOTSTRAP, (f"{UUID}:9",))}, "n3": set()}
 
 
@@ -564,9 +564,9 @@ def test_missing_member_blocks_the_bootstrap_and_is_reported(missing: str) -> No
 def test_waiting_members_are_stopped_before_the_winner_bootstraps() -> None:
     cluster = views.outage(-1, 9, 8)
     waiting = views.database_down(cluster, "n3", 8, state="activating")
-    assert remedies(views.view(waiting, "n3")) == {(SETTLE, ())}
-    assert remedies(views.view(waiting, "n1")) == {(SETTLE, ())}
-    assert remedies(views.view(waiting, "n2")) == set()
+    assert repair_actions(views.view(waiting, "n3")) == {(SETTLE, ())}
+    assert repair_actions(views.view(waiting, "n1")) == {(SETTLE, ())}
+    assert repair_actions(views.view(waiting, "n2")) == set()
     settled = views.outage(10, 9, 8)
     decisions = watch(views.view(waiting, "n1"), 4)
     memory = decisions[-1].memory
@@ -587,7 +587,7 @@ def test_pc_recovery_comes_first() -> None:
 def test_a_cluster_whose_agents_are_dead_is_not_down() -> None:
     """The local HAProxy sees the other databases as ready, so a stopped member joins them normally."""
     cluster = views.database_down(views.healthy(), "n2")
-    assert remedies(views.view(cluster, "n2", heard=set())) == {(START, ("mariadb",))}
+    assert repair_actions(views.view(cluster, "n2", heard=set())) == {(START, ("mariadb",))}
 
 
 @pytest.mark.parametrize("name", NAMES)
@@ -616,7 +616,7 @@ def test_failing_repair_backs_off_and_gives_up() -> None:
     pauses = [later - earlier for earlier, later in itertools.pairwise(moments)]
     assert pauses == [30, 60, 120, 240]
     news = [(notice.news, notice.attempts) for decision in decisions for notice in decision.notices]
-    assert news == [(News.NOTICED, 0), (News.GAVE_UP, 5)]
+    assert news == [(IncidentEvent.NOTICED, 0), (IncidentEvent.GAVE_UP, 5)]
 
 
 def test_incident_and_resolution_are_each_reported_once() -> None:
@@ -626,7 +626,7 @@ def test_incident_and_resolution_are_each_reported_once() -> None:
         decision = decide(view, memory, 1000.0 + 5 * number, POLICY)
         memory = dict(decision.memory)
         news += [notice.news for notice in decision.notices]
-    assert news == [News.NOTICED, News.RESOLVED]
+    assert news == [IncidentEvent.NOTICED, IncidentEvent.RESOLVED]
 
 
 def test_repeated_crashes_do_not_reset_the_attempts() -> None:
@@ -677,11 +677,11 @@ def test_checks_during_a_rollout_do_not_count() -> None:
 
 def test_lease_of_another_agent_does_not_block_local_repairs() -> None:
     cluster = views.leased(views.stopped(views.healthy(), "n2", "nginx"), "n2", by="agent@n1")
-    assert remedies(views.view(cluster, "n2")) == {(START, ("nginx",))}
+    assert repair_actions(views.view(cluster, "n2")) == {(START, ("nginx",))}
 
 
 def test_only_one_disruptive_repair_at_a_time() -> None:
-    cluster = views.silent(views.silent(views.healthy(), "n2", "search"), "n2", "cache")
+    cluster = views.hung(views.hung(views.healthy(), "n2", "search"), "n2", "cache")
     decisions = watch(views.view(cluster, "n2"), 6)
     assert [len(decision.actions) for decision in decisions] == [0, 0, 0, 1, 1, 0]
 
@@ -707,32 +707,32 @@ def test_primary_component_reported_by_a_member_counts() -> None:
     cluster = views.database_down(views.healthy(), "n2")
     cluster = views.change(cluster, "n2", "proxies", error="nobody listens on /run/haproxy/admin.sock", down=True)
     cluster = views.stopped(cluster, "n2", "haproxy")
-    assert remedies(views.view(cluster, "n2")) == {(START, ("mariadb",)), (START, ("haproxy",))}
+    assert repair_actions(views.view(cluster, "n2")) == {(START, ("mariadb",)), (START, ("haproxy",))}
 
 
 def test_php_is_not_restarted_when_the_shared_files_hang() -> None:
-    cluster = views.silent(views.silent(views.healthy(), "n2", "web"), "n2", "mount")
-    assert remedies(views.view(cluster, "n2")) == {(KILL, ("trivet-shared",))}
+    cluster = views.hung(views.hung(views.healthy(), "n2", "web"), "n2", "mount")
+    assert repair_actions(views.view(cluster, "n2")) == {(KILL, ("trivet-shared",))}
 
 
 def test_php_is_not_restarted_when_the_proxy_hangs() -> None:
     # The error of a frozen HAProxy, whose socket queue is full.
     error = "/run/haproxy/admin.sock: [Errno 11] Resource temporarily unavailable"
-    cluster = views.change(views.silent(views.healthy(), "n2", "web"), "n2", "proxies", error=error)
-    assert remedies(views.view(cluster, "n2")) == {(KILL, ("haproxy",))}
+    cluster = views.change(views.hung(views.healthy(), "n2", "web"), "n2", "proxies", error=error)
+    assert repair_actions(views.view(cluster, "n2")) == {(KILL, ("haproxy",))}
 
 
 def test_php_is_not_restarted_without_a_database_writer() -> None:
     web = {("web", "php-fpm", "hangs")}
     for seqnos in ((9, 9, 9), None):
         cluster = views.outage(*seqnos) if seqnos else views.database_down(views.healthy(), "n2")
-        found = symptoms(views.view(views.silent(cluster, "n2", "web"), "n2"))
+        found = symptoms(views.view(views.hung(cluster, "n2", "web"), "n2"))
         hangs = {(item.service, item.subject, item.problem) for item in found} & web
         # With one member left there is a writer, so the pages should load.
         assert hangs == (set() if seqnos else web)
 
 
-def told_of(view: View, looks: int = 8) -> list[tuple[str, bool, str | None]]:
+def notices_of(view: View, looks: int = 8) -> list[tuple[str, bool, str | None]]:
     notices = [notice for decision in watch(view, looks) for notice in decision.notices]
     return [(notice.symptom.key, notice.alert, notice.symptom.next_command) for notice in notices]
 
@@ -740,8 +740,8 @@ def told_of(view: View, looks: int = 8) -> list[tuple[str, bool, str | None]]:
 def test_unreachable_member_is_reported_by_one_peer() -> None:
     cluster = views.healthy()
     command = "ssh 10.0.0.3 systemctl status trivet-heal"
-    assert told_of(views.view(cluster, "n1", heard={"n2"})) == [("host/n3/not heard", True, command)]
-    assert told_of(views.view(cluster, "n2", heard={"n1"})) == [("host/n3/not heard", False, command)]
+    assert notices_of(views.view(cluster, "n1", heard={"n2"})) == [("host/n3/not heard", True, command)]
+    assert notices_of(views.view(cluster, "n2", heard={"n1"})) == [("host/n3/not heard", False, command)]
     assert acts(views.view(cluster, "n1", heard={"n2"})) == []
 
 
@@ -751,8 +751,8 @@ def test_split_brain_needs_an_operator_and_names_the_command() -> None:
         heal = tuple(replace(brick, split_brain=2) for brick in cluster[name].of(FilesFacts).heal)
         cluster = views.change(cluster, name, "files", heal=heal)
     command = "ssh 10.0.0.1 gluster volume heal shared info split-brain"
-    assert told_of(views.view(cluster, "n1")) == [("files/shared/split-brain", True, command)]
-    assert [alert for _, alert, _ in told_of(views.view(cluster, "n3"))] == [False]
+    assert notices_of(views.view(cluster, "n1")) == [("files/shared/split-brain", True, command)]
+    assert [alert for _, alert, _ in notices_of(views.view(cluster, "n3"))] == [False]
     assert all(acts(views.view(cluster, name)) == [] for name in NAMES)
 
 

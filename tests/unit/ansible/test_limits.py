@@ -38,7 +38,7 @@ def test_rejects_an_oversized_file_before_running_ansible(
 def test_allows_keys_and_archives_in_an_inventory(tmp_path: Path) -> None:
     (tmp_path / "vendor.gpg").write_bytes(b"\x99\x02\xff")
     (tmp_path / "dump.sql").write_bytes(b"-" * 5 * 2**20)
-    sources.check(tmp_path, [])
+    sources.check_sources(tmp_path, [])
 
 
 def test_time_grows_linearly_with_the_number_of_variables(tmp_path: Path) -> None:
@@ -46,7 +46,7 @@ def test_time_grows_linearly_with_the_number_of_variables(tmp_path: Path) -> Non
         names = [f"nginx_site_{index}_root" for index in range(number)]
         (tmp_path / "all.yml").write_text("".join(f"{name}: '{{{{ home }}}}'\n" for name in names))
         start = time.process_time()
-        sources.check(tmp_path, names)
+        sources.check_sources(tmp_path, names)
         return time.process_time() - start
 
     assert 30 * max(seconds(100), 0.05) > seconds(1000)

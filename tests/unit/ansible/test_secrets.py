@@ -33,7 +33,9 @@ def environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Environment:
 @pytest.fixture
 def plain_vault(monkeypatch: pytest.MonkeyPatch) -> None:
     """Skip encryption: each ansible-vault call takes a second."""
-    monkeypatch.setattr(secrets, "_vault", lambda verb, path, text="": path.read_text() if verb == "view" else text)
+    monkeypatch.setattr(
+        secrets, "_run_ansible_vault", lambda verb, path, text="": path.read_text() if verb == "view" else text
+    )
 
 
 def test_secrets_are_generated_once_and_encrypted(environment: Environment) -> None:
@@ -73,7 +75,7 @@ def test_reports_a_missing_secret_with_its_file(environment: Environment, kept: 
 def test_adds_the_agent_secret_to_an_older_environment(environment: Environment) -> None:
     path = secrets.secrets_file(environment)
     path.parent.mkdir(parents=True)
-    added = (*secrets.ADDABLE, "application_key")
+    added = (*secrets.ADDABLE_SECRETS, "application_key")
     old = dict.fromkeys((name for name in NAMES if name not in added), "x")
     path.write_text(yaml.safe_dump({"trivet_secrets": old, "mine": 1}))
     with pytest.raises(InputError) as raised:

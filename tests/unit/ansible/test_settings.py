@@ -17,7 +17,7 @@ def home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.setenv("HOME", str(tmp_path))
     for variable in ("ANSIBLE_CONFIG", "ANSIBLE_SSH_ARGS", "ANSIBLE_REMOTE_USER", "XDG_CONFIG_HOME"):
         monkeypatch.delenv(variable, raising=False)
-    monkeypatch.setattr(settings, "OPERATORS_CONFIGURATIONS", settings.OPERATORS_CONFIGURATIONS[:2])
+    monkeypatch.setattr(settings, "CONFIG_SEARCH_PATHS", settings.CONFIG_SEARCH_PATHS[:2])
     monkeypatch.chdir(tmp_path)
     return tmp_path
 

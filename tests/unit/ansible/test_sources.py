@@ -20,7 +20,7 @@ HOSTS = "all: {children: {trivet_nodes: {hosts: {a: {ansible_host: 192.0.2.1}}}}
 
 def refused(inventory: Path, *variables: str) -> list[str]:
     with pytest.raises(InputError) as raised:
-        sources.check(inventory, variables)
+        sources.check_sources(inventory, variables)
     return [row.removeprefix(f"{inventory}/") for row in raised.value.message.splitlines()]
 
 
@@ -44,7 +44,7 @@ def test_warns_about_a_variable_set_in_two_files(tmp_path: Path, caplog: pytest.
     for group in ("trivet_nodes.yml", "trivet_web.yml"):
         (folder.parent / group).write_text("trivet_interface: eth1\n")
     with caplog.at_level(logging.WARNING):
-        sources.check(tmp_path, [])
+        sources.check_sources(tmp_path, [])
     (warning,) = caplog.messages
     assert warning.endswith("environment_old.yml, line 1: trivet_domains overrides the value in environment.yml")
 
@@ -66,7 +66,7 @@ def test_uses_the_host_name_if_there_is_no_address() -> None:
 
 def test_accepts_a_variable_used_by_a_template(tmp_path: Path) -> None:
     (tmp_path / "hosts.yml").write_text(HOSTS + "x: {vars: {backup_enable: true, a: '{{ backup_enable }}'}}\n")
-    sources.check(tmp_path, ["backup_enable"])
+    sources.check_sources(tmp_path, ["backup_enable"])
 
 
 @pytest.mark.parametrize(
@@ -94,7 +94,7 @@ def test_skips_files_that_ansible_skips(tmp_path: Path) -> None:
     (tmp_path / "group_vars").mkdir()
     (tmp_path / "group_vars" / "all.yml").write_text(vaulted)
     (tmp_path / "group_vars" / "x.yml").write_text("$ANSIBLE_VAULT;1.1;AES256\n31\n")
-    sources.check(tmp_path, ["trivet_secrets"])
+    sources.check_sources(tmp_path, ["trivet_secrets"])
 
 
 def test_every_variable_of_an_environment_is_known() -> None:
@@ -108,4 +108,4 @@ def test_every_variable_of_an_environment_is_known() -> None:
     set_there = {name for text in texts for name in re.findall(r"(?m)^ *([a-z]+_\w+): ", text)}
     documented = {name for page in pages for name in re.findall(r"(?m)^\| `(trivet_\w+)`", page)}
     groups = {f"trivet_web_{progress}" for progress in Progress}
-    assert names.unread((documented | set_there) - groups) == {}
+    assert names.find_unused_variables((documented | set_there) - groups) == {}

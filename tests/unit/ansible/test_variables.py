@@ -18,7 +18,9 @@ from trivet.model import Environment, Node
 
 @pytest.fixture
 def environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Environment:
-    monkeypatch.setattr(secrets, "_vault", lambda verb, path, text="": path.read_text() if verb == "view" else text)
+    monkeypatch.setattr(
+        secrets, "_run_ansible_vault", lambda verb, path, text="": path.read_text() if verb == "view" else text
+    )
     folder = tmp_path / "group_vars" / "all"
     folder.mkdir(parents=True)
     (folder / "secrets.yml").write_text("trivet_secrets: {redis_password: hidden}\n")
@@ -40,8 +42,8 @@ def test_moves_a_variable_between_plain_and_sensitive(environment: Environment) 
     assert not variables.set_variable(environment, "env:KEY", "1", sensitive=False)
     assert variables.set_variable(environment, "env:KEY", "2", sensitive=True)
     environment = loaded(environment)
-    assert variables.given(environment, variables.PLAIN) == {}
-    assert variables.given(environment, variables.SENSITIVE) == {"env:KEY": "2"}
+    assert variables.variables_under(environment, variables.PLAIN) == {}
+    assert variables.variables_under(environment, variables.SENSITIVE) == {"env:KEY": "2"}
     assert environment.variables["trivet_secrets"] == {"redis_password": "hidden"}
     variables.delete_variable(environment, "env:KEY")
     assert variables.variables_of(loaded(environment)) == {}

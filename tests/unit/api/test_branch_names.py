@@ -31,15 +31,15 @@ def grid(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Integration:
 def test_resolves_a_branch_by_project_environment_or_id(grid: Integration) -> None:
     made = grid.registry.new("shop", "feature/x", "shops.example", None)
     for name in ("feature/x", "shop:feature/x", "production:feature/x", made.id, f"shop:{made.id}"):
-        assert api.named(grid, name) == ("shop", "feature/x")
-    assert api.named(grid, "feature/x", "production") == ("shop", "feature/x")
+        assert api.resolve_branch(grid, name) == ("shop", "feature/x")
+    assert api.resolve_branch(grid, "feature/x", "production") == ("shop", "feature/x")
     assert api.is_branch(grid, made.id) and api.is_branch(grid, "shop:new") and not api.is_branch(grid, "production")
 
 
 def test_requires_a_project_if_there_are_several(grid: Integration) -> None:
     grid.registry.new("outlet", "main", "shops.example", None)
     with pytest.raises(InputError, match="specify a project; available: outlet, shop"):
-        api.named(grid, "main")
+        api.resolve_branch(grid, "main")
 
 
 def test_controller_forwards_to_the_grid_machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -50,14 +50,14 @@ def test_controller_forwards_to_the_grid_machine(tmp_path: Path, monkeypatch: py
     monkeypatch.setattr(api, "load_environment", lambda name: given)
     monkeypatch.setenv("TRIVET_PUSHER", "anna")
     words = ["environment", "merge", "inventories/live:feature/x", "--json"]
-    command = api.passed_on("inventories/live:feature/x", "", words, terminal=False)
+    command = api.grid_command("inventories/live:feature/x", "", words, terminal=False)
     assert command is not None and "root@192.0.2.50" in command.words
     asked = f"env TRIVET_PUSHER=anna trivet environment merge {given.label}:feature/x --json"
     assert command.words[-1] == asked
     monkeypatch.delenv("TRIVET_PUSHER")
     monkeypatch.setenv("SUDO_USER", "ben")
-    command = api.passed_on("inventories/live:feature/x", "", words, terminal=False)
+    command = api.grid_command("inventories/live:feature/x", "", words, terminal=False)
     assert command is not None and " TRIVET_PUSHER=administrator:ben@" in f" {command.words[-1]}"
-    assert api.passed_on("feature/x", "", words, terminal=False) is None
+    assert api.grid_command("feature/x", "", words, terminal=False) is None
     # A new project, which its first push will create on this machine.
-    assert api.passed_on("main", "new", words, terminal=False) is None
+    assert api.grid_command("main", "new", words, terminal=False) is None

@@ -83,7 +83,7 @@ class FakeNodes:
         answer = {"flags": world.flags_of(name), "unknown": world.unknown, "lease": world.lease}
         return RemoteResult(name, 0, json.dumps(answer), "")
 
-    def at_once(self, question: Callable[[Node], Any], nodes: Iterable[Node]) -> list[Any]:
+    def in_parallel(self, question: Callable[[Node], Any], nodes: Iterable[Node]) -> list[Any]:
         return [question(node) for node in nodes]
 
     def run(self, node: Node, words: list[str], timeout: float = 30.0) -> None:

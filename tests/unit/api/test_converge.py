@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 
 from trivet.api import converge
-from trivet.changes.run.tracked_run import Recorded
+from trivet.changes.run.tracked_run import TrackedRun
 from trivet.errors import InputError
 from trivet.machines.ansible import secrets
 from trivet.machines.ansible.playbook import PlaybookResult
@@ -69,9 +69,9 @@ class World:
         return None
 
     @contextmanager
-    def recorded(self, nodes: World, kind: str, purpose: str, *, leased: bool) -> Iterator[Recorded]:
+    def recorded(self, nodes: World, kind: str, purpose: str, *, leased: bool) -> Iterator[TrackedRun]:
         self.purposes.append((kind, purpose, leased))
-        run = Recorded(None, "alice@laptop:1", "journal")  # type: ignore[arg-type]
+        run = TrackedRun(None, "alice@laptop:1", "journal")  # type: ignore[arg-type]
         yield run
         self.results.append(run.result)
 

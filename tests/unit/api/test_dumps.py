@@ -15,7 +15,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.unit.environments import environment
-from trivet.changes.sync.dumps import DefinersRemoved, is_production, plain, without_definers
+from trivet.changes.sync.dumps import DefinerFilter, decompressed, is_production, without_definers
 from trivet.errors import InputError
 from trivet.machines.app_access.application import ApplicationClient, DumpChoice
 
@@ -30,7 +30,7 @@ def by_zstd(text: bytes) -> bytes:
 def test_reads_every_compression_format(pack: Callable[[bytes], bytes]) -> None:
     told: list[int] = []
     packed = pack(TEXT)
-    with plain(io.BytesIO(packed), told.append) as stream:
+    with decompressed(io.BytesIO(packed), told.append) as stream:
         assert b"".join(stream) == TEXT
     assert told == sorted(told) and told[-1] == len(packed)
 
@@ -38,7 +38,7 @@ def test_reads_every_compression_format(pack: Callable[[bytes], bytes]) -> None:
 @pytest.mark.parametrize("pack", [gzip.compress, by_zstd])
 def test_rejects_a_truncated_archive(pack: Callable[[bytes], bytes]) -> None:
     packed = pack(os.urandom(500_000))
-    with pytest.raises(InputError, match="the dump is corrupt"), plain(io.BytesIO(packed[:-9]), str) as stream:
+    with pytest.raises(InputError, match="the dump is corrupt"), decompressed(io.BytesIO(packed[:-9]), str) as stream:
         stream.read()
 
 
@@ -67,7 +67,7 @@ def test_leaves_other_lines_unchanged(lines: list[bytes]) -> None:
 @given(st.lists(st.sampled_from([b"CREATE DEF", b"INER=`a`@`%` ", b"VIEW v", b"\n", b"x"])))
 def test_result_does_not_depend_on_chunking(pieces: list[bytes]) -> None:
     taken = io.BytesIO()
-    sink = DefinersRemoved(taken)
+    sink = DefinerFilter(taken)
     for piece in pieces:
         sink.write(piece)
     sink.finish()
@@ -77,16 +77,16 @@ def test_result_does_not_depend_on_chunking(pieces: list[bytes]) -> None:
 def test_selects_tables_by_pattern(monkeypatch: pytest.MonkeyPatch) -> None:
     inside = ApplicationClient(environment(), environment().nodes[0], "shop-0-0", {}, {"database": {"path": "shop"}})
     monkeypatch.setattr(ApplicationClient, "tables", lambda *_: ("sales_order", "sales_bestsellers", "report_event"))
-    assert DumpChoice().words(inside, "database") == ([], [])
-    assert DumpChoice(excluded=("report_*",), schema_only=True).words(inside, "database") == (
+    assert DumpChoice().dump_arguments(inside, "database") == ([], [])
+    assert DumpChoice(excluded=("report_*",), schema_only=True).dump_arguments(inside, "database") == (
         ["--no-data", "--ignore-table=shop.report_event"],
         [],
     )
-    assert DumpChoice(("sales_*",), ("sales_b*",)).words(inside, "database") == ([], ["sales_order"])
+    assert DumpChoice(("sales_*",), ("sales_b*",)).dump_arguments(inside, "database") == ([], ["sales_order"])
     with pytest.raises(InputError, match="has no table sale_order; did you mean `sales_order`"):
-        DumpChoice(("sale_order",)).words(inside, "database")
+        DumpChoice(("sale_order",)).dump_arguments(inside, "database")
     with pytest.raises(InputError, match="no table is left"):
-        DumpChoice(("report_event",), ("report_*",)).words(inside, "database")
+        DumpChoice(("report_event",), ("report_*",)).dump_arguments(inside, "database")
 
 
 def test_detects_production_by_name() -> None:

@@ -15,13 +15,13 @@ from typing import Any
 
 import pytest
 
-from trivet.changes.run.tracked_run import Recorded
+from trivet.changes.run.tracked_run import TrackedRun
 from trivet.errors import InputError, LeaseHeld
 from trivet.model import Environment
 from trivet.node.health.facts import LeaseMode
 from trivet.operations import exclusive
 from trivet.operations.exclusive import run_exclusively
-from trivet.signals import ended_by_signals
+from trivet.signals import interrupt_on_termination
 
 
 class World:
@@ -39,11 +39,11 @@ class World:
         return self
 
     @contextmanager
-    def recorded(self, nodes: World, kind: str, purpose: str, *, mode: LeaseMode) -> Iterator[Recorded]:
+    def recorded(self, nodes: World, kind: str, purpose: str, *, mode: LeaseMode) -> Iterator[TrackedRun]:
         if self.holder:
             raise LeaseHeld(f"shop is locked by {self.holder}")
         self.purpose, self.mode = purpose, mode
-        run = Recorded(self, "alice@laptop:1", "journal")
+        run = TrackedRun(self, "alice@laptop:1", "journal")
         with self:
             yield run
         self.recorded_runs.append((kind, run.result, run.failure))
@@ -63,8 +63,8 @@ class World:
 def world(monkeypatch: pytest.MonkeyPatch) -> World:
     world = World()
     monkeypatch.setattr(exclusive, "Nodes", world.nodes)
-    monkeypatch.setattr(exclusive, "recorded", world.recorded)
-    monkeypatch.setattr(exclusive, "LOOK_SECONDS", 0.05)
+    monkeypatch.setattr(exclusive, "track_run", world.recorded)
+    monkeypatch.setattr(exclusive, "LEASE_CHECK_SECONDS", 0.05)
     return world
 
 
@@ -109,7 +109,7 @@ def test_rejects_a_missing_program(world: World) -> None:
 def test_terminates_the_program_when_the_lease_is_lost(
     world: World, code: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(exclusive, "END_SECONDS", 0.5)
+    monkeypatch.setattr(exclusive, "TERMINATE_TIMEOUT_SECONDS", 0.5)
     world.lost = True
     messages: list[str] = []
     began = time.monotonic()
@@ -124,7 +124,7 @@ def test_signal_terminates_the_program_before_releasing_the_lease(number: signal
     threading.Timer(0.5, os.kill, (os.getpid(), number)).start()
     before = signal.getsignal(number)
     began = time.monotonic()
-    with pytest.raises(KeyboardInterrupt), ended_by_signals():
+    with pytest.raises(KeyboardInterrupt), interrupt_on_termination():
         run_exclusively(ENVIRONMENT, python("import time; time.sleep(20)"), "backup")
     assert time.monotonic() - began < 10
     assert world.released >= 1
@@ -134,7 +134,7 @@ def test_signal_terminates_the_program_before_releasing_the_lease(number: signal
 KILLED = """
 import contextlib, sys
 from trivet.operations import exclusive
-from trivet.changes.run.tracked_run import Recorded
+from trivet.changes.run.tracked_run import TrackedRun as Recorded
 exclusive.Nodes = lambda environment: contextlib.nullcontext()
 exclusive.recorded = lambda *unused, **mode: contextlib.nullcontext(Recorded(None, "", ""))
 code = "import os, time; print(os.getpid(), flush=True); time.sleep(60)"

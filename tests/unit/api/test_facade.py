@@ -18,7 +18,7 @@ from trivet.api import Branch, Environment, Grid, Variables, _cli, types
 from trivet.cli.main import app
 from trivet.errors import RemoteError
 from trivet.machines.remote import NodeCommand
-from trivet.machines.remote.login import MARK
+from trivet.machines.remote.login import OUTPUT_MARKER
 from trivet.paths import collection_root
 
 FORMER_IMPORTS = {
@@ -72,9 +72,9 @@ def test_the_inventory_is_read_again_after_a_change_even_if_it_failed(monkeypatc
 
 
 def test_run_captures_both_streams(monkeypatch):
-    command = NodeCommand(("sh", "-c", f"echo banner; echo '{MARK}'; echo out; echo problem >&2; exit 3"))
+    command = NodeCommand(("sh", "-c", f"echo banner; echo '{OUTPUT_MARKER}'; echo out; echo problem >&2; exit 3"))
     monkeypatch.setattr(NodeCommand, "read", property(lambda self: replace(self, is_read=True)))
-    monkeypatch.setattr("trivet.operations.application.login", lambda *_arguments, **_options: command)
+    monkeypatch.setattr("trivet.operations.application.login_command", lambda *_arguments, **_options: command)
     result = Environment(environment()).run(["id"], machine=True)
     assert (result.returncode, result.stdout, result.stderr) == (3, "out\n", "problem\n")
 
@@ -90,14 +90,14 @@ class RemoteGrid:
 
     def command(self, _name, _project, argv, *, terminal):
         self.argv = list(argv)
-        return NodeCommand(("sh", "-c", f"echo '{MARK}'; cat >{self.input}; {self.script}"))
+        return NodeCommand(("sh", "-c", f"echo '{OUTPUT_MARKER}'; cat >{self.input}; {self.script}"))
 
 
 @pytest.fixture
 def remote(monkeypatch, tmp_path):
     grid = RemoteGrid(tmp_path)
     monkeypatch.setattr(NodeCommand, "read", property(lambda self: replace(self, is_read=True)))
-    monkeypatch.setattr("trivet.operations.grid_proxy.passed_on", grid.command)
+    monkeypatch.setattr("trivet.operations.grid_proxy.grid_command", grid.command)
     return grid
 
 

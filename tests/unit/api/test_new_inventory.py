@@ -14,21 +14,21 @@ import pytest
 from trivet.errors import InputError
 from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.secrets import read_vault
-from trivet.machines.ansible.settings import ansible_environment, program
+from trivet.machines.ansible.settings import ansible_environment, ansible_executable
 from trivet.machines.doctor import rules
 from trivet.machines.lab.lab import _shared_variables
-from trivet.machines.remote.observe import expectation_of
+from trivet.machines.remote.observe import desired_state
 from trivet.node.specs.backup import NO_BACKUPS
 from trivet.node.status.assess import assess
 from trivet.operations.backup_store import BackupStore
-from trivet.operations.mail import keep_password, relay_variables
-from trivet.operations.new_inventory import Answers, Kind, Shop, new_inventory
-from trivet.release.runtime.mail import relay_of
+from trivet.operations.mail import relay_variables, store_password
+from trivet.operations.new_inventory import EnvironmentKind, InventoryRequest, Shop, new_inventory
+from trivet.release.runtime.mail import relay_address
 
 pytestmark = pytest.mark.slow
 
-THREE = Answers(
-    Kind.PRODUCTION,
+THREE = InventoryRequest(
+    EnvironmentKind.PRODUCTION,
     "shop",
     nodes=["node-1.example=10.0.0.11", "10.0.0.12", "2001:db8::13=10.0.0.13"],
     gateways=["10.0.0.21", "10.0.0.22", "10.0.0.23"],
@@ -74,7 +74,7 @@ def test_user_variables_override_shared_ones(folder: Path) -> None:
 
 
 def test_integration_has_one_node_and_can_run_the_demo(folder: Path) -> None:
-    one = replace(THREE, kind=Kind.INTEGRATION, nodes=["10.0.0.11"], gateways=["10.0.0.21"], shop=Shop.DEMO)
+    one = replace(THREE, kind=EnvironmentKind.INTEGRATION, nodes=["10.0.0.11"], gateways=["10.0.0.21"], shop=Shop.DEMO)
     assert new_inventory(folder, one).probe_contract == "demo"
 
 
@@ -121,10 +121,10 @@ def test_does_not_overwrite_an_existing_directory(folder: Path) -> None:
 def test_writes_the_mail_relay_and_its_password(folder: Path) -> None:
     given = relay_variables("mail.example.com:465", "shop")
     environment = new_inventory(folder, replace(THREE, variables=given))
-    path = keep_password(environment, "s3:cret")
+    path = store_password(environment, "s3:cret")
     assert path.read_text().startswith("$ANSIBLE_VAULT;") and path.stat().st_mode & 0o077 == 0
     found = load_environment("shop").variables
-    assert relay_of(found) == ("mail.example.com", 465)
+    assert relay_address(found) == ("mail.example.com", 465)
     assert (found["base_mail_relay_user"], str(found["base_mail_relay_password"])) == ("shop", "s3:cret")
 
 
@@ -159,12 +159,15 @@ def test_balancer_replaces_gateway_addresses(folder: Path) -> None:
 @pytest.mark.parametrize("password", ["Xy{#k9#}z", "p{{7}}q", "a{{b", "a{%b", "a{#b", "{% endraw %}'\"\\ ä", "012"])
 def test_ansible_reads_the_mail_password_literally(folder: Path, password: str) -> None:
     environment = new_inventory(folder, replace(THREE, variables=relay_variables("mail.example", "shop")))
-    path = keep_password(environment, password)
+    path = store_password(environment, password)
     assert str(path.relative_to(environment.inventory)) in (folder / ".gitignore").read_text()
     assert read_vault(path)["base_mail_relay_password"] == password
     words = ["shop-1", "-i", str(folder), "-m", "debug", "-a", "msg=is:{{base_mail_relay_password|b64encode}}"]
     result = subprocess.run(
-        [program("ansible"), *words], env={**os.environ, **ansible_environment()}, capture_output=True, text=True
+        [ansible_executable("ansible"), *words],
+        env={**os.environ, **ansible_environment()},
+        capture_output=True,
+        text=True,
     )
     assert f"is:{base64.b64encode(password.encode()).decode()}" in result.stdout, result.stdout + result.stderr
 
@@ -191,6 +194,6 @@ def test_backup_repository_enables_backups_and_encrypts_its_secrets(folder: Path
 
 def test_doctor_and_status_note_a_production_without_backups(folder: Path) -> None:
     found = new_inventory(folder, THREE)
-    assert [(item.reason, item.stops) for item in rules.backups(rules.Site(found))] == [(NO_BACKUPS, False)]
-    assert NO_BACKUPS in [item.reason for item in assess(expectation_of(found), {}).notes]
-    assert not new_inventory(folder.with_name("staging"), replace(THREE, kind=Kind.STAGING)).lacks_backups
+    assert [(item.reason, item.stops) for item in rules.check_backups(rules.Site(found))] == [(NO_BACKUPS, False)]
+    assert NO_BACKUPS in [item.reason for item in assess(desired_state(found), {}).notes]
+    assert not new_inventory(folder.with_name("staging"), replace(THREE, kind=EnvironmentKind.STAGING)).lacks_backups

@@ -20,14 +20,14 @@ from tests.unit.agent_views import NAMES, UUID, Cluster
 from trivet.api import events as events_module
 from trivet.api import recover as recover_call
 from trivet.changes.run.lease import run_owner
-from trivet.changes.run.tracked_run import Recorded
+from trivet.changes.run.tracked_run import TrackedRun
 from trivet.cli.main import app
 from trivet.errors import InputError, LeaseHeld, RemoteError, TrivetError
 from trivet.machines.remote import RemoteResult
 from trivet.model import Environment, Node
 from trivet.node.agent.journal import summary
-from trivet.operations.events import event_text
-from trivet.operations.recover import services
+from trivet.operations.events import format_event
+from trivet.operations.recover import selected_services
 
 api_recover = importlib.import_module("trivet.operations.recover")
 ENVIRONMENT = Environment(
@@ -52,7 +52,7 @@ class World:
         self.events: dict[str, list[dict[str, Any]]] = {}
         self.journals: dict[str, list[dict[str, Any]]] = {}
         self.works = True
-        self.recorded: Recorded | None = None
+        self.recorded: TrackedRun | None = None
 
     def answer(self, name: str, words: Sequence[str]) -> dict[str, Any]:
         match list(words):
@@ -110,7 +110,7 @@ class FakeNodes:
             raise RemoteError(f"{node.name} was not reached: no route")
         return self.world.answer(node.name, words)
 
-    def asked(self, node: Node, words: Sequence[str], timeout: float = 30.0) -> RemoteResult:
+    def run_agent(self, node: Node, words: Sequence[str], timeout: float = 30.0) -> RemoteResult:
         del timeout
         try:
             return RemoteResult(node.name, 0, json.dumps(self.agent(node, *words)), "")
@@ -118,9 +118,9 @@ class FakeNodes:
             return RemoteResult(node.name, 255, "", error.message)
 
     def run_on(self, nodes: Iterable[Node], words: Sequence[str], timeout: float = 30.0) -> list[RemoteResult]:
-        return [self.asked(node, words[1:], timeout) for node in nodes]
+        return [self.run_agent(node, words[1:], timeout) for node in nodes]
 
-    def at_once(self, question: Callable[[Node], Any], nodes: Iterable[Node]) -> list[Any]:
+    def in_parallel(self, question: Callable[[Node], Any], nodes: Iterable[Node]) -> list[Any]:
         return [question(node) for node in nodes]
 
 
@@ -132,10 +132,10 @@ class FakeLease:
 
     @classmethod
     @contextmanager
-    def recorded(cls, nodes: FakeNodes, kind: str, purpose: str) -> Iterator[Recorded]:
+    def recorded(cls, nodes: FakeNodes, kind: str, purpose: str) -> Iterator[TrackedRun]:
         assert kind == "recover" and purpose.startswith("recover ")
         with cls(nodes) as lease:
-            run = Recorded(lease, run_owner(), "journal")
+            run = TrackedRun(lease, run_owner(), "journal")
             yield run
             nodes.world.recorded = run
 
@@ -166,7 +166,7 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
 
     for name in ("trivet.operations.recover", "trivet.operations.events", "trivet.operations.agents"):
         monkeypatch.setattr(importlib.import_module(name), "Nodes", FakeNodes)
-    monkeypatch.setattr(api_recover, "recorded", FakeLease.recorded)
+    monkeypatch.setattr(api_recover, "track_run", FakeLease.recorded)
     monkeypatch.setattr(api_recover, "time", Clock)
     monkeypatch.setattr("trivet.api.load_environment", lambda _name: ENVIRONMENT)
     return made
@@ -228,7 +228,7 @@ def test_repairs_only_the_selected_service(world: World) -> None:
 
 
 def test_restarts_two_nodes_one_at_a_time(world: World) -> None:
-    world.cluster = views.silent(views.silent(world.cluster, "n1", "search"), "n2", "search")
+    world.cluster = views.hung(views.hung(world.cluster, "n1", "search"), "n2", "search")
     assert trivet("recover", "test", "search")[0] == 0
     assert world.orders == [("n1", "kill", "opensearch"), ("n2", "kill", "opensearch")]
 
@@ -289,7 +289,7 @@ def test_rejects_an_unknown_service(world: World) -> None:
     ("former", "word"), [("galera", "database"), ("elasticsearch", "search"), ("glusterfs", "files")]
 )
 def test_accepts_deprecated_service_names(former: str, word: str) -> None:
-    assert services(former) == {word}
+    assert selected_services(former) == {word}
 
 
 # ---------------------------------------------------------------- events
@@ -329,8 +329,8 @@ def test_fails_if_events_are_missing(world: World) -> None:
 
 
 def test_formats_an_event() -> None:
-    assert event_text({"kind": "paused", "by": "alice"}) == "by alice"
-    assert event_text({"kind": "repaired", "text": "started nginx", "attempt": 2}) == "started nginx; attempt 2"
+    assert format_event({"kind": "paused", "by": "alice"}) == "by alice"
+    assert format_event({"kind": "repaired", "text": "started nginx", "attempt": 2}) == "started nginx; attempt 2"
 
 
 # ---------------------------------------------------------------- pause and resume

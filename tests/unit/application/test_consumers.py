@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from trivet.node.services.application.consumers import running
+from trivet.node.services.application.consumers import running_pids
 
 CONSUMER = ("/usr/bin/php8.2", "/app/bin/magento", "queue:consumers:start", "async.operations.all", "--single-thread")
 CRON = "0::/system.slice/trivet-cron-cronrun-29968054.service\n"
@@ -33,4 +33,4 @@ def test_finds_only_consumers_started_by_crons_and_workers(
     (process / "cgroup").write_text(units, encoding="utf-8")
     (tmp_path / "8").mkdir()
     (tmp_path / "version").write_text("Linux", encoding="utf-8")
-    assert running(tmp_path) == found
+    assert running_pids(tmp_path) == found

@@ -69,7 +69,7 @@ def test_keeps_the_active_content_if_the_hook_generates_nothing(
     serving = on_node("one", "00000001")
     (Path(serving.mounts[0].source) / "page.css").write_text("serving")
     coming = on_node("one", "00000002")
-    generated.begin(coming, serving)
+    generated.seed(coming, serving)
     page = Path(coming.mounts[0].source) / "page.css"
     assert page.read_text() == "serving"
     page.write_text("coming")
@@ -79,8 +79,8 @@ def test_keeps_the_active_content_if_the_hook_generates_nothing(
 def test_reverted_instance_leaves_no_content(store: Store, on_node: Callable[[str, str], Instance]) -> None:
     made = on_node("one", "00000001")
     generated.pack(made, store)
-    assert generated.kept(store) == [made.name]
-    generated.forget(made.name, store)
+    assert generated.archived_instances(store) == [made.name]
+    generated.remove_archive(made.name, store)
     generated.remove(made.name)
-    assert generated.kept(store) == []
-    assert not generated.folder_of(made).exists()
+    assert generated.archived_instances(store) == []
+    assert not generated.directory_of(made).exists()

@@ -10,22 +10,24 @@ from pathlib import Path
 
 import pytest
 
-from trivet.node.services.application.hooks import LONGEST_LINE, shown
+from trivet.node.services.application.hooks import MAX_LINE_LENGTH, run_streaming
 
 USAGE = f"setup:install {'[--option OPTION] ' * 100}"
 
 
 def test_reports_the_cause_despite_a_long_usage_text() -> None:
-    code, last = shown(["sh", "-c", f"echo begun; echo 'no such option'; echo; echo '{USAGE}'; echo; exit 3"], 10)
+    code, last = run_streaming(
+        ["sh", "-c", f"echo begun; echo 'no such option'; echo; echo '{USAGE}'; echo; exit 3"], 10
+    )
     assert code == 3
     begun, cause, usage = last.split("; ")
     assert (begun, cause) == ("begun", "no such option")
-    assert usage == f"{USAGE[:LONGEST_LINE]}…"
+    assert usage == f"{USAGE[:MAX_LINE_LENGTH]}…"
 
 
 def said_by(program: str, capfdbinary: pytest.CaptureFixture[bytes]) -> tuple[bytes, str]:
     """Run a program and return its output and its last lines."""
-    _, last = shown([sys.executable, "-c", f"import sys; sys.stdout.buffer.write({program})"], 10)
+    _, last = run_streaming([sys.executable, "-c", f"import sys; sys.stdout.buffer.write({program})"], 10)
     return capfdbinary.readouterr().err, last
 
 
@@ -39,13 +41,13 @@ def test_passes_output_through_unchanged(said: bytes, capfdbinary: pytest.Captur
 def test_truncates_an_unterminated_progress_bar(capfdbinary: pytest.CaptureFixture[bytes]) -> None:
     out, last = said_by("b'begun\\n' + 'ä'.encode() * 2**19", capfdbinary)
     assert len(out) == len("begun\n") + 2**20
-    assert last == f"begun; {'ä' * LONGEST_LINE}…"
+    assert last == f"begun; {'ä' * MAX_LINE_LENGTH}…"
 
 
 def test_streams_a_partial_line_immediately(tmp_path: Path) -> None:
     end = tmp_path / "end"
     os.mkfifo(end)
-    code = "from trivet.node.services.application.hooks import shown; "
+    code = "from trivet.node.services.application.hooks import run_streaming as shown; "
     code += f"shown(['sh', '-c', 'printf half; read x <{end}'], 10)"
     with subprocess.Popen([sys.executable, "-c", code], stderr=subprocess.PIPE) as process:
         assert process.stderr is not None

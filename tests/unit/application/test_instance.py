@@ -31,7 +31,7 @@ from trivet.node.services.application.instance import Instance, Mount
 from trivet.node.services.application.releases import Store
 from trivet.node.services.application.schedule import Cron
 from trivet.node.specs.application import INSTANCES, RELEASES, SOCKETS
-from trivet.node.specs.contract import SettingValues
+from trivet.node.specs.service_spec import SettingValues
 
 RELEASE = "shop-0123456789ab"
 GIVEN = Instance(
@@ -84,8 +84,8 @@ def test_companions_round_trip_through_json() -> None:
 def test_retains_recent_releases_per_application() -> None:
     shop, api = ([f"{name}-{number:012x}" for number in range(7)] for name in ("shop", "api"))
     mixed = [name for pair in zip(shop, api, strict=True) for name in pair]
-    assert releases.surplus(mixed) == [shop[0], api[0], shop[1], api[1]]
-    assert releases.surplus(shop[:5]) == []
+    assert releases.expired_releases(mixed) == [shop[0], api[0], shop[1], api[1]]
+    assert releases.expired_releases(shop[:5]) == []
 
 
 @pytest.mark.parametrize(
@@ -164,7 +164,7 @@ def test_unpacks_a_release_once_and_verifies_its_checksum(store: Store, tmp_path
     assert releases.unpack(store, RELEASE, sha256)
     assert (RELEASES.default / RELEASE / "app" / "pub" / "index.php").read_text(encoding="utf-8") == "<?php"
     assert not releases.unpack(store, RELEASE, sha256)
-    releases.make_mount_points(GIVEN)
+    releases.create_mount_points(GIVEN)
     assert (GIVEN.code / "var").is_dir() and (GIVEN.code / "log").is_dir()
 
 
@@ -248,7 +248,7 @@ def test_release_is_world_readable_under_any_umask(store: Store, tmp_path: Path)
 
 def test_reports_available_disk_space(store: Store) -> None:
     store.ready()
-    said = releases.facts_of_store(store)["room"]
+    said = releases.store_facts(store)["room"]
     assert said["code"]["path"] == str(RELEASES.default) and said["volume"]["path"] == str(store.mount)
     free = shutil.disk_usage(store.mount).free
     assert 0 <= said["volume"]["bytes"] <= free
@@ -272,7 +272,7 @@ def test_retains_recent_releases(store: Store) -> None:
         (RELEASES.default / name).mkdir(parents=True)
         os.utime(RELEASES.default / name, (age, age))
     assert releases.prune({names[0]}) == names[1:3]
-    assert releases.present() == [names[0], *names[3:]]
+    assert releases.list_names() == [names[0], *names[3:]]
 
 
 def test_volume_retains_recent_and_recorded_archives(store: Store) -> None:
@@ -285,10 +285,10 @@ def test_volume_retains_recent_and_recorded_archives(store: Store) -> None:
         os.utime(store.archive(name), (age, age))
     store.record(replace(GIVEN, name=f"{names[0]}-01234567", release=names[0]))
     assert store.prune() == names[1:3]
-    assert store.described(f"{names[0]}-01234567").release == names[0]
-    assert store.described(f"{names[3]}-01234567").release == names[3]
+    assert store.load_instance(f"{names[0]}-01234567").release == names[0]
+    assert store.load_instance(f"{names[3]}-01234567").release == names[3]
     with pytest.raises(AgentError, match="has no instance"):
-        store.described(f"{names[1]}-01234567")
+        store.load_instance(f"{names[1]}-01234567")
 
 
 @pytest.fixture
@@ -300,7 +300,7 @@ def short() -> Iterator[Path]:
 
 def test_waits_for_nginx_before_warming_a_candidate(short: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(web, "SOCKETS", replace(SOCKETS, default=short))
-    monkeypatch.setattr(web, "TAKEN_SECONDS", 10.0)
+    monkeypatch.setattr(web, "RELOAD_SECONDS", 10.0)
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as server:
         server.bind(str(short / f"{GIVEN.name}.candidate"))
 

@@ -14,11 +14,11 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from tests.unit.application.test_instance import GIVEN
-from trivet.node.common.command import LONGEST_ARGUMENT, transient, unexpanded
+from trivet.node.common.command import MAX_ARGUMENT_BYTES, escape_for_systemd, transient
 from trivet.node.common.errors import AgentError
 from trivet.node.services.application import hooks
 from trivet.node.services.application.cron import units
-from trivet.node.services.application.instance import Mount, namespace, path_word, unit_lines
+from trivet.node.services.application.instance import Mount, mount_settings, quote_path, unit_lines
 from trivet.node.services.application.schedule import Cron
 
 VARIABLES = {"HOME": "/root", "a": "b c"}
@@ -43,7 +43,7 @@ def test_systemd_would_expand_an_unescaped_script() -> None:
 @example("$$HOME")
 @example("${a}$${a}$$$")
 def test_arguments_are_passed_literally(word: str) -> None:
-    assert expanded(unexpanded(word), VARIABLES) == [word]
+    assert expanded(escape_for_systemd(word), VARIABLES) == [word]
 
 
 @settings(derandomize=True, max_examples=60, deadline=None)
@@ -65,8 +65,8 @@ def test_options_end_before_the_program() -> None:
 
 def test_all_runners_pass_the_command_literally(monkeypatch: pytest.MonkeyPatch) -> None:
     ran: list[list[str]] = []
-    monkeypatch.setattr(hooks, "wait_for_earlier", lambda *_unused: None)
-    monkeypatch.setattr(hooks, "shown", lambda words, _seconds: (ran.append(words), (0, ""))[1])
+    monkeypatch.setattr(hooks, "wait_for_previous_run", lambda *_unused: None)
+    monkeypatch.setattr(hooks, "run_streaming", lambda words, _seconds: (ran.append(words), (0, ""))[1])
     hooks.run_hook(replace(GIVEN, hooks={"deploy": SCRIPT}), "deploy", 10)
     cron = Cron("a", SCRIPT, (), any_day=False, timeout_seconds=10, shutdown_seconds=10)
     ran.append(units.start_command(GIVEN, cron, "a.service"))
@@ -78,13 +78,15 @@ def test_all_runners_pass_the_command_literally(monkeypatch: pytest.MonkeyPatch)
 
 
 def test_rejects_a_command_over_the_kernel_limit() -> None:
-    transient([], "bash", "-c", "x" * LONGEST_ARGUMENT)
+    transient([], "bash", "-c", "x" * MAX_ARGUMENT_BYTES)
     with pytest.raises(AgentError, match=r"`echo \$.* is too long .131077 bytes.*move it into a script"):
         transient([], "bash", "-c", "echo " + "$" * 65536)
 
 
 def test_quotes_any_mount_path_as_one_field() -> None:
-    assert path_word("/app/var") == "/app/var"
-    assert path_word('/app/a "b":c\\d') == r'"/app/a \"b\":c\\d"'
+    assert quote_path("/app/var") == "/app/var"
+    assert quote_path('/app/a "b":c\\d') == r'"/app/a \"b\":c\\d"'
     mounts = (Mount("/srv/100% sure", "/app/100% sure", shared=True),)
-    assert unit_lines(namespace(replace(GIVEN, mounts=mounts)))[1] == 'BindPaths="/srv/100%% sure":"/app/100%% sure"'
+    assert (
+        unit_lines(mount_settings(replace(GIVEN, mounts=mounts)))[1] == 'BindPaths="/srv/100%% sure":"/app/100%% sure"'
+    )

@@ -89,10 +89,10 @@ def test_applies_and_reverts_a_hooks_changes(place: Place) -> None:
         (seen / "\u00fcber \u0085 name\n").write_bytes(b"\0\xff")
         assert tree(place.folder) == before, "the release that serves saw what the hook wrote"
         wanted = tree(seen)
-        assert place.merge.take(overlay)
+        assert place.merge.apply(overlay)
         assert tree(place.folder) == wanted
-        assert place.merge.take(overlay) == 0, "done again, it has nothing to do"
-    place.merge.give_back()
+        assert place.merge.apply(overlay) == 0, "done again, it has nothing to do"
+    place.merge.revert()
     assert tree(place.folder) == before
 
 
@@ -103,9 +103,9 @@ def test_keeps_files_written_concurrently_by_customers(place: Place) -> None:
         time.sleep(0.02)
         (place.folder / "old" / "upload.jpg").write_text("a customer's")
         (place.folder / "session").write_text("another's")
-        place.merge.take(overlay)
+        place.merge.apply(overlay)
     assert sorted(tree(place.folder)) == ["a", "b", "link", "old", "old/upload.jpg", "session", "stays", "stays/1"]
-    place.merge.give_back()
+    place.merge.revert()
     assert (place.folder / "old" / "upload.jpg").read_text() == "a customer's"
     assert (place.folder / "old" / "x").read_text() == "x"
 
@@ -118,10 +118,10 @@ def test_permission_change_copies_no_data(place: Place) -> None:
         subprocess.run(["chmod", "-R", "g+w", str(place.seen)], check=True)
         taken = place.root / "written" / "film.mp4"
         assert taken.stat().st_blocks * 512 < 65536, "the kernel copied a film for its rights"
-        place.merge.take(overlay)
+        place.merge.apply(overlay)
     assert large.stat().st_ino == inode
     assert large.stat().st_mode & 0o020
-    place.merge.give_back()
+    place.merge.revert()
     assert not large.stat().st_mode & 0o020
 
 
@@ -129,7 +129,7 @@ def test_skips_temporary_deploy_files(place: Place) -> None:
     merge = Merge(place.folder, place.root / "kept", lambda path: path == "flag")
     with place.written_over() as overlay:
         (place.seen / "flag").touch()
-        merge.take(overlay)
+        merge.apply(overlay)
     assert not (place.folder / "flag").exists()
 
 
@@ -141,9 +141,9 @@ def test_reverts_random_changes(place: Place, seed: int) -> None:
         for number in range(40):
             _do_anything(chance, place.seen, number)
         wanted = tree(place.seen)
-        place.merge.take(overlay)
+        place.merge.apply(overlay)
         assert tree(place.folder) == wanted
-    place.merge.give_back()
+    place.merge.revert()
     assert tree(place.folder) == before
 
 

@@ -25,6 +25,8 @@ class BrokenShop(BaseHTTPRequestHandler):
 def test_redirects_are_followed_within_the_host():
     with TCPServer(("127.0.0.1", 0), BrokenShop) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        pages = web._pages(replace(GIVEN, warm_up=("/", "/loop", "/away"), health_page="/up"), server.server_address)
+        pages = web._request_pages(
+            replace(GIVEN, warm_up=("/", "/loop", "/away"), health_page="/up"), server.server_address
+        )
         server.shutdown()
     assert {page.path: page.status for page in pages} == {"/": 500, "/loop": 302, "/away": 302, "/up": 302}

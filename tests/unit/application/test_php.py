@@ -112,7 +112,7 @@ def test_instance_from_an_earlier_version_uses_the_nodes_php(root: Path) -> None
     php.link_settings(earlier, INVENTORY)
     assert earlier.php_program == Path("/usr/bin/php")
     assert "ExecStart" not in (root / f"{earlier.unit}.d/mounts.conf").read_text()
-    assert instance.command_line(earlier) == [f"Environment=PHP_INI_SCAN_DIR=:{earlier.directory}/php"]
+    assert instance.php_cli_settings(earlier) == [f"Environment=PHP_INI_SCAN_DIR=:{earlier.directory}/php"]
     assert php_packages.required([earlier], INVENTORY) == [] and php.packages_in_use() == ()
 
 

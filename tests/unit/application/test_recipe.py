@@ -39,7 +39,7 @@ def inputs(*services, variables=None, env=None, entropy="entropy"):
 
 
 def computed(given, previous=None):
-    return env_php.computed(given, previous or {}, key="key", table_prefix="m_", cache_prefix="t1_", search={})
+    return env_php.compute_values(given, previous or {}, key="key", table_prefix="m_", cache_prefix="t1_", search={})
 
 
 def test_services_come_from_the_relationships():
@@ -149,7 +149,7 @@ def test_static_content_is_replaced_only_if_its_generation_succeeds(tmp_path, mo
         if fails:
             raise AgentError("failed")
 
-    folder = tmp_path / commands.STATIC_FOLDER
+    folder = tmp_path / commands.STATIC_DIRECTORY
     for name in before:
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).touch()

@@ -51,7 +51,7 @@ def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Cluster:
     found = Cluster(tmp_path)
     crons = tuple(replace(cron("* * * * *"), name=name) for name in found.codes)
     monkeypatch.setattr(time, "time", lambda: found.now)
-    monkeypatch.setattr(scheduler, "serving", lambda: replace(GIVEN, crons=crons))
+    monkeypatch.setattr(scheduler, "active_instance", lambda: replace(GIVEN, crons=crons))
     monkeypatch.setattr(units, "start", lambda _owner, item, _unit: found.started.append(item.name))
     monkeypatch.setattr(units, "exit_code", lambda unit: found.codes[unit.split("-")[2]])
     return found

@@ -27,7 +27,7 @@ def test_uses_the_name_from_module_xml(tmp_path: Path) -> None:
         "app/code/Shop/New/etc/db_schema.xml": "<schema/>",
         "app/etc/config.php": CONFIG.replace("'Shop_Old'", "'Shop_New' => 1, 'Shop_Old'"),
     }
-    assert schema.changed(before, write(tmp_path / "after", files)) == ["Shop_New"]
+    assert schema.changed_modules(before, write(tmp_path / "after", files)) == ["Shop_New"]
 
 
 @pytest.mark.parametrize(
@@ -46,8 +46,8 @@ def test_uses_the_name_from_module_xml(tmp_path: Path) -> None:
 def test_lists_modules_with_changed_declarations(tmp_path: Path, name: str, text: str, changed: list[str]) -> None:
     files = {"vendor/shop/module-old/etc/db_schema.xml": "<schema/>", "app/etc/config.php": CONFIG}
     before, after = write(tmp_path / "before", files), write(tmp_path / "after", {**files, name: text})
-    assert schema.changed(before, after) == changed
-    assert schema.changed(after, after) == []
+    assert schema.changed_modules(before, after) == changed
+    assert schema.changed_modules(after, after) == []
 
 
 @pytest.mark.parametrize(
@@ -68,7 +68,7 @@ def test_lists_modules_with_changed_declarations(tmp_path: Path, name: str, text
 def test_files_read_by_recurring_scripts_require_an_upgrade(tmp_path: Path, name: str, changed: list[str]) -> None:
     after = write(tmp_path / "after", {name: "", "vendor/shop/README": ""})
     (after / "vendor/shop/linked").symlink_to("../../packages/linked")
-    assert schema.set_up_otherwise(tmp_path / "before", after) == changed
+    assert schema.modules_with_changed_setup(tmp_path / "before", after) == changed
     assert (schema.setup_checksum(tmp_path / "before") != schema.setup_checksum(after)) == bool(changed)
 
 
@@ -76,4 +76,4 @@ def test_enabling_a_module_with_an_indexer_requires_an_upgrade(tmp_path: Path) -
     files = {"vendor/shop/off/etc/module.xml": '<module name="Shop_Off"/>', "vendor/shop/off/etc/indexer.xml": ""}
     before = write(tmp_path / "before", {**files, "app/etc/config.php": CONFIG})
     after = write(tmp_path / "after", {**files, "app/etc/config.php": CONFIG.replace("0", "1, 'Shop_Plain' => 1")})
-    assert schema.set_up_otherwise(before, after) == ["Shop_Off"]
+    assert schema.modules_with_changed_setup(before, after) == ["Shop_Off"]

@@ -24,10 +24,10 @@ def test_only_an_unremovable_stamp_stops_the_hook(refused, done, tmp_path, monke
             raise AgentError("refused")
         seen.append(statement.split()[0])
 
-    monkeypatch.setattr(sql, "settings_of", lambda _found: {})
-    monkeypatch.setattr(sql, "database_in", lambda *_given: SimpleNamespace(ask=ask, table=str))
+    monkeypatch.setattr(sql, "read_env_php", lambda _found: {})
+    monkeypatch.setattr(sql, "database_from_env_php", lambda *_given: SimpleNamespace(ask=ask, table=str))
     try:
-        with stamp.renewed(SimpleNamespace(user="shop", code=tmp_path)):
+        with stamp.renew(SimpleNamespace(user="shop", code=tmp_path)):
             seen.append("hook")
     except AgentError:
         seen.append("error")

@@ -22,9 +22,9 @@ def test_keeps_quota_accounting_consistent(
     (groups / "inconsistent").write_text(f"{inconsistent}\n")
     ran: list[Any] = []
     answer = subprocess.CompletedProcess([], 0, "1234\n", "")
-    monkeypatch.setattr(disks, "attempt", lambda _words: answer)
+    monkeypatch.setattr(disks, "run_unchecked", lambda _words: answer)
     monkeypatch.setattr(disks, "run", lambda words, **_options: ran.append(words))
-    disks.ensure_counted(pytest.fail, tmp_path)
+    disks.ensure_quota_accounting(pytest.fail, tmp_path)
     assert (groups / "drop_subtree_threshold").read_text() == "8"
     assert len(ran) == rescans
-    disks.ensure_counted(pytest.fail, tmp_path / "none")
+    disks.ensure_quota_accounting(pytest.fail, tmp_path / "none")

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from trivet.branches import host
-from trivet.containers.locks import in_turn
+from trivet.containers.locks import fifo_lock
 from trivet.errors import GridError
 
 
@@ -66,7 +66,7 @@ def test_failed_unpack_leaves_nothing_behind(archive: Path, tmp_path: Path) -> N
 def test_sweep_removes_abandoned_directories_but_not_locked_ones(tmp_path: Path) -> None:
     left = tmp_path / ".shop-1"
     (left / "app").mkdir(parents=True)
-    with in_turn(left, lambda: None):
+    with fifo_lock(left, lambda: None):
         host.sweep(tmp_path)
         assert left.is_dir()
     host.sweep(tmp_path)

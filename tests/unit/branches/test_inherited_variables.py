@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from trivet.branches.state import BranchEnvironment, Registry
-from trivet.branches.variables import drop, hand_down, have, variables_of, with_variables
+from trivet.branches.variables import reparent, set_variable, unset_variable, variables_of, with_variables
 from trivet.release.build import BuildSettings
 
 
@@ -18,9 +18,9 @@ def family(tmp_path: Path) -> tuple[Registry, BranchEnvironment, BranchEnvironme
     main = registry.new("shop", "main", "shops.example", None)
     feature = registry.new("shop", "feature", "shops.example", main)
     detail = registry.new("shop", "feature/detail", "shops.example", feature)
-    have(main, "env:KEY", "main's", sensitive=True)
-    have(main, "env:COLOUR", "red", sensitive=False)
-    have(feature, "env:COLOUR", "blue", sensitive=False)
+    set_variable(main, "env:KEY", "main's", sensitive=True)
+    set_variable(main, "env:COLOUR", "red", sensitive=False)
+    set_variable(feature, "env:COLOUR", "blue", sensitive=False)
     registry.save(main)
     registry.save(feature)
     return registry, main, feature, detail
@@ -35,7 +35,7 @@ def test_nearest_definition_wins(
         "env:KEY": ("main's", "main", True),
         "env:COLOUR": ("blue", "feature", False),
     }
-    drop(feature, "env:COLOUR")
+    unset_variable(feature, "env:COLOUR")
     registry.save(feature)
     assert variables_of(registry.lineage(detail))["env:COLOUR"].value == "red"
 
@@ -44,8 +44,8 @@ def test_branch_build_variables_override_the_project(
     family: tuple[Registry, BranchEnvironment, BranchEnvironment, BranchEnvironment],
 ) -> None:
     registry, main, feature, detail = family
-    have(main, "build:MODE", "slow", sensitive=False)
-    have(feature, "build:AUTH", "secret", sensitive=True)
+    set_variable(main, "build:MODE", "slow", sensitive=False)
+    set_variable(feature, "build:AUTH", "secret", sensitive=True)
     registry.save(main)
     registry.save(feature)
     of_project = BuildSettings(variables={"MODE": "fast", "AUTH": "none"}, secrets={"TOKEN": "hidden"})
@@ -58,8 +58,8 @@ def test_setting_a_variable_is_idempotent(
     family: tuple[Registry, BranchEnvironment, BranchEnvironment, BranchEnvironment],
 ) -> None:
     _registry, main, _feature, _detail = family
-    assert not have(main, "env:KEY", "main's", sensitive=True)
-    assert have(main, "env:KEY", "main's", sensitive=False)
+    assert not set_variable(main, "env:KEY", "main's", sensitive=True)
+    assert set_variable(main, "env:KEY", "main's", sensitive=False)
     assert main.sensitive == [] and main.variables["env:KEY"] == "main's"
 
 
@@ -68,8 +68,8 @@ def test_child_keeps_the_variables_of_a_deleted_parent(
 ) -> None:
     registry, _main, feature, detail = family
     before = {name: (item.value, item.sensitive) for name, item in variables_of(registry.lineage(detail)).items()}
-    hand_down(feature, detail)
-    registry.forget(feature)
+    reparent(feature, detail)
+    registry.remove(feature)
     after = {name: (item.value, item.sensitive) for name, item in variables_of(registry.lineage(detail)).items()}
     assert detail.parent == "main"
     assert after == before

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from trivet.branches import router, sleep
+from trivet.branches import idle_controller, router
 from trivet.branches.lifecycle import Integration
-from trivet.branches.memory import fitting
+from trivet.branches.memory import fitting_in_memory
 from trivet.branches.state import ACTIVE, BranchEnvironment
 from trivet.containers import machine
 from trivet.errors import InputError, LeaseHeld
@@ -26,7 +26,7 @@ class Grid(Integration):
     def __init__(self, folder: Path) -> None:
         super().__init__(folder)
         self.busy: set[str] = set()
-        self.sleeping.rest = self.rest
+        self.idle_controller.rest = self.rest
 
     def have(self, branch: str, idle_seconds: float) -> BranchEnvironment:
         made = self.registry.new("shop", branch, "shops.example", None)
@@ -47,7 +47,7 @@ class Grid(Integration):
     def room(self) -> list[str]:
         """Free memory for another environment, and return the log lines."""
         told: list[str] = []
-        self._making.placed(sleep.memory_of(SERVICES.values()), None, told.append, "new")
+        self._provisioner.place_new(idle_controller.memory_limit_mib(SERVICES.values()), None, told.append, "new")
         return told
 
 
@@ -95,17 +95,17 @@ def test_pauses_nothing_if_memory_is_unknown(grid: Grid, monkeypatch: pytest.Mon
     made = [grid.have(branch, 9000) for branch in "abcdef"]
     monkeypatch.setattr(grid.members, "memory", lambda _member: (0, 0))
     assert grid.room() == [] and len(grid.awake()) == 6
-    assert len(fitting(made, 0, lambda _item: 1000)) == 6
-    assert len(fitting(made, 1024, lambda _item: 1000)) == 1
+    assert len(fitting_in_memory(made, 0, lambda _item: 1000)) == 6
+    assert len(fitting_in_memory(made, 1024, lambda _item: 1000)) == 1
 
 
 def test_boot_resumes_as_many_as_fit(grid: Grid, monkeypatch: pytest.MonkeyPatch) -> None:
     for number in range(6):
         grid.have(f"b{number}", 1000 * number)
     monkeypatch.setattr(machine, "prepare", lambda *_words: None)
-    monkeypatch.setattr(grid.sleeping, "wake", lambda project, branch: grid.registry.get(project, branch))
+    monkeypatch.setattr(grid.idle_controller, "wake", lambda project, branch: grid.registry.get(project, branch))
     told: list[str] = []
-    assert [item.branch for item in grid.sleeping.wake_all(told.append)] == ["b0", "b1", "b2"]
+    assert [item.branch for item in grid.idle_controller.resume_all(told.append)] == ["b0", "b1", "b2"]
     assert grid.awake() == ["b0", "b1", "b2"]
     assert "paused b5: not enough memory" in told
     assert grid.registry.get("shop", "b5").next_cron > 0

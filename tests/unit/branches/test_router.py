@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from trivet.branches import router
-from trivet.branches.auto_resume import first_due, idle
+from trivet.branches.auto_resume import idle_environments, next_due_for_cron
 from trivet.branches.state import ACTIVE, INACTIVE, Registry
 from trivet.errors import GridError
 
@@ -75,13 +75,13 @@ def haproxy(tmp_path: Path) -> Iterator[Haproxy]:
 def test_maps_running_and_paused_hosts(registry: Registry) -> None:
     main, feature = registry.get("shop", "main"), registry.get("shop", "feature")
     maps = router.maps_of(registry.list())
-    assert maps == {router.AWAKE: {main.host: main.address(1)}, router.ASLEEP: {feature.host: "asleep"}}
+    assert maps == {router.RUNNING_MAP: {main.host: main.address(1)}, router.PAUSED_MAP: {feature.host: "asleep"}}
 
 
 def test_replaces_a_map_atomically(registry: Registry, folder: Path, haproxy: Haproxy) -> None:
     main = registry.get("shop", "main")
-    assert router.lead(registry.list(), folder, haproxy.path)
-    path = folder / router.AWAKE
+    assert router.update_maps(registry.list(), folder, haproxy.path)
+    path = folder / router.RUNNING_MAP
     assert path.read_text() == f"{main.host} {main.address(1)}\n"
     assert haproxy.told[:3] == [
         f"prepare map {path}\n",
@@ -91,26 +91,26 @@ def test_replaces_a_map_atomically(registry: Registry, folder: Path, haproxy: Ha
 
 
 def test_skips_unchanged_maps(registry: Registry, folder: Path, haproxy: Haproxy) -> None:
-    assert router.lead(registry.list(), folder, haproxy.path)
+    assert router.update_maps(registry.list(), folder, haproxy.path)
     told = len(haproxy.told)
-    assert not router.lead(registry.list(), folder, haproxy.path)
+    assert not router.update_maps(registry.list(), folder, haproxy.path)
     assert len(haproxy.told) == told
 
 
 def test_reports_a_rejected_map(registry: Registry, folder: Path, tmp_path: Path) -> None:
     refusing = Haproxy(tmp_path / "refusing.sock", {"prepare": "Unknown map identifier.\n"})
     with pytest.raises(GridError, match="Unknown map identifier"):
-        router.lead(registry.list(), folder, refusing.path)
+        router.update_maps(registry.list(), folder, refusing.path)
     refusing.close()
 
 
 def test_writes_map_files_for_a_stopped_router(registry: Registry, folder: Path, tmp_path: Path) -> None:
-    assert router.lead(registry.list(), folder, tmp_path / "nothing.sock")
-    assert (folder / router.ASLEEP).read_text().endswith(" asleep\n")
+    assert router.update_maps(registry.list(), folder, tmp_path / "nothing.sock")
+    assert (folder / router.PAUSED_MAP).read_text().endswith(" asleep\n")
 
 
 def test_does_nothing_without_a_router(registry: Registry, tmp_path: Path) -> None:
-    assert not router.lead(registry.list(), tmp_path / "nothing")
+    assert not router.update_maps(registry.list(), tmp_path / "nothing")
     assert not (tmp_path / "nothing").exists()
 
 
@@ -125,32 +125,32 @@ def test_reads_recently_requested_hosts(haproxy: Haproxy, tmp_path: Path) -> Non
 
 def test_environment_without_requests_is_idle(registry: Registry) -> None:
     main = registry.get("shop", "main")
-    assert idle(registry.list(), frozenset(), 1000.0 + 3600, 3600) == [main]
-    assert idle(registry.list(), frozenset(), 1000.0 + 3599, 3600) == []
-    assert idle(registry.list(), frozenset({main.host}), 1000.0 + 9000, 3600) == []
-    assert idle(registry.list(), frozenset(), 1000.0 + 9000, 0) == []
+    assert idle_environments(registry.list(), frozenset(), 1000.0 + 3600, 3600) == [main]
+    assert idle_environments(registry.list(), frozenset(), 1000.0 + 3599, 3600) == []
+    assert idle_environments(registry.list(), frozenset({main.host}), 1000.0 + 9000, 3600) == []
+    assert idle_environments(registry.list(), frozenset(), 1000.0 + 9000, 0) == []
 
 
 def test_environment_resumed_for_cron_is_idle_immediately(registry: Registry) -> None:
     main = registry.get("shop", "main")
     main.used = 0.0
-    assert idle([main], frozenset(), 1.0, 3600) == idle([main], frozenset(), 1.0, 0) == [main]
-    assert idle([main], frozenset({main.host}), 1.0, 0) == []
+    assert idle_environments([main], frozenset(), 1.0, 3600) == idle_environments([main], frozenset(), 1.0, 0) == [main]
+    assert idle_environments([main], frozenset({main.host}), 1.0, 0) == []
 
 
 def test_paused_environment_resumes_periodically_for_cron(registry: Registry) -> None:
     feature = registry.get("shop", "feature")
-    assert first_due([feature], {}, 5000.0, 300) is None
+    assert next_due_for_cron([feature], {}, 5000.0, 300) is None
     feature.next_cron = 4000.0
-    assert first_due([feature], {}, 3999.0, 300) is None
-    assert first_due([feature], {}, 4000.0, 300) == feature
-    assert first_due([feature], {feature.id: 3701.0}, 4000.0, 300) is None
-    assert first_due([feature], {feature.id: 3700.0}, 4000.0, 300) == feature
+    assert next_due_for_cron([feature], {}, 3999.0, 300) is None
+    assert next_due_for_cron([feature], {}, 4000.0, 300) == feature
+    assert next_due_for_cron([feature], {feature.id: 3701.0}, 4000.0, 300) is None
+    assert next_due_for_cron([feature], {feature.id: 3700.0}, 4000.0, 300) == feature
     feature.asleep = False
-    assert first_due([feature], {}, 4000.0, 300) is None
+    assert next_due_for_cron([feature], {}, 4000.0, 300) is None
 
 
 def test_environment_serves_its_subdomains(registry: Registry) -> None:
     main = registry.get("shop", "main")
-    assert main.answers(main.host) and main.answers(f"www.{main.host}")
-    assert not main.answers(f"x{main.host}") and not main.answers("shops.example")
+    assert main.serves_host(main.host) and main.serves_host(f"www.{main.host}")
+    assert not main.serves_host(f"x{main.host}") and not main.serves_host("shops.example")

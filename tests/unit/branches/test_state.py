@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from trivet.branches.state import ACTIVE, MAKING, Registry
+from trivet.branches.state import ACTIVE, CREATING, Registry
 from trivet.errors import InputError
 
 
@@ -28,7 +28,7 @@ def test_each_environment_gets_its_own_subnet(registry: Registry) -> None:
 def test_reuses_a_freed_subnet(registry: Registry) -> None:
     first = registry.new("shop", "one", "shops.example", None)
     registry.new("shop", "two", "shops.example", None)
-    registry.forget(first)
+    registry.remove(first)
     assert registry.new("shop", "three", "shops.example", None).index == first.index
 
 
@@ -50,7 +50,7 @@ def test_secrets_are_private(registry: Registry) -> None:
 
 def test_saved_state_round_trips(registry: Registry) -> None:
     made = registry.new("shop", "feature/x", "shops.example", None)
-    assert made.state == MAKING
+    assert made.state == CREATING
     made.state, made.release, made.services = ACTIVE, "store-1234567890ab", {"database": "mysql"}
     registry.save(made)
     assert registry.get("shop", "feature/x") == made
@@ -94,10 +94,10 @@ def test_lock_is_exclusive_and_removal_leaves_no_files(registry: Registry) -> No
 
     def come_and_go(_number: int) -> None:
         nonlocal inside, most
-        with registry.turn("shop", "main"):
+        with registry.lock("shop", "main"):
             inside += 1
             most = max(most, inside)
-            registry.forget(registry.new("shop", "main", "shops.example", None))
+            registry.remove(registry.new("shop", "main", "shops.example", None))
             time.sleep(0.001)
             inside -= 1
 

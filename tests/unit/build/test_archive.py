@@ -14,16 +14,18 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from trivet.errors import BuildError
-from trivet.release.build.archive import Packed, Rules, _stays_inside, pack, sha256_of
+from trivet.release.build.archive import ArchiveRules, ArchiveSummary, _stays_inside, pack, sha256_of
 from trivet.release.build.secrets import Secrets
 
 MIB = 2**20
 Entry = tuple[tarfile.TarInfo, bytes]
-Pack = Callable[..., tuple[Packed, list[tarfile.TarInfo]]]
+Pack = Callable[..., tuple[ArchiveSummary, list[tarfile.TarInfo]]]
 
 
-def rules(secrets: dict[str, str] | None = None, mounts: list[str] | None = None, keep: tuple[str, ...] = ()) -> Rules:
-    return Rules(Secrets(secrets or {}), mounts or [], 64 * MIB, 40 * MIB, keep)
+def rules(
+    secrets: dict[str, str] | None = None, mounts: list[str] | None = None, keep: tuple[str, ...] = ()
+) -> ArchiveRules:
+    return ArchiveRules(Secrets(secrets or {}), mounts or [], 64 * MIB, 40 * MIB, keep)
 
 
 def entry(name: str, kind: bytes = tarfile.REGTYPE, mode: int = 0o644, target: str = "", content: bytes = b"") -> Entry:
@@ -33,7 +35,7 @@ def entry(name: str, kind: bytes = tarfile.REGTYPE, mode: int = 0o644, target: s
     return member, content
 
 
-def handed_over(*entries: Entry) -> io.BytesIO:
+def tar_stream(*entries: Entry) -> io.BytesIO:
     stream = io.BytesIO()
     with tarfile.open(fileobj=stream, mode="w") as archive:
         for member, content in entries:
@@ -51,9 +53,9 @@ FOLDER = entry("app", tarfile.DIRTYPE, 0o700)
 
 @pytest.fixture
 def packed(tmp_path: Path) -> Pack:
-    def do(*entries: Entry, **more: object) -> tuple[Packed, list[tarfile.TarInfo]]:
+    def do(*entries: Entry, **more: object) -> tuple[ArchiveSummary, list[tarfile.TarInfo]]:
         archive = tmp_path / "archive.tar.zst"
-        result = pack(handed_over(FOLDER, *entries), archive, rules(**more))
+        result = pack(tar_stream(FOLDER, *entries), archive, rules(**more))
         plain = subprocess.run(["zstd", "-dcq", str(archive)], check=True, capture_output=True).stdout
         with tarfile.open(fileobj=io.BytesIO(plain)) as written:
             return result, written.getmembers()
@@ -83,7 +85,7 @@ def test_derives_mtime_from_content(packed: Pack) -> None:
 def test_identical_files_give_an_identical_archive(tmp_path: Path) -> None:
     sums = set()
     for name in ("one", "two"):
-        pack(handed_over(FOLDER, entry("app/a", content=b"x" * 3 * MIB)), tmp_path / name, rules())
+        pack(tar_stream(FOLDER, entry("app/a", content=b"x" * 3 * MIB)), tmp_path / name, rules())
         sums.add(sha256_of(tmp_path / name))
     assert len(sums) == 1
 
@@ -188,4 +190,4 @@ def test_link_resolution_agrees_with_the_kernel(
 def test_reports_why_the_archive_cannot_be_written(tmp_path: Path, size: int) -> None:
     """Includes zstd exiting before it has read all input."""
     with pytest.raises(BuildError, match=r"No such file or directory"):
-        pack(handed_over(FOLDER, entry("app/x", content=bytes(size))), tmp_path / "gone" / "archive", rules())
+        pack(tar_stream(FOLDER, entry("app/x", content=bytes(size))), tmp_path / "gone" / "archive", rules())

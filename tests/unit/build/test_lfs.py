@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from trivet.errors import BuildError
-from trivet.release.build.lfs import pointers, refuse_pointers, warn_of_pointers
+from trivet.release.build.lfs import find_pointers, reject_pointers, warn_about_pointers
 
 POINTER = f"version https://git-lfs.github.com/spec/v1\noid sha256:{'0' * 64}\nsize 12345\n"
 NAMES = ("pub/a b.jpg", "pub/ü.jpg", "pub/two\nlines.jpg")
@@ -29,34 +29,36 @@ def tree(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def work_in(app: Path, told: list[str]) -> Any:
+def work_in(app: Path, log_lines: list[str]) -> Any:
     """Return a fake build that uses a local directory as its container."""
 
     def ask_script(script: str, given: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(["sh", "-c", script], input=given, cwd=app, capture_output=True, text=True, check=False)
 
-    return SimpleNamespace(builder=SimpleNamespace(ask_script=ask_script), log=SimpleNamespace(warning=told.append))
+    return SimpleNamespace(
+        builder=SimpleNamespace(ask_script=ask_script), log=SimpleNamespace(warning=log_lines.append)
+    )
 
 
 def test_distinguishes_pointers_from_files(tree: Path) -> None:
-    assert pointers(tree, [*NAMES, "link", "picture", "about.md", "long"]) == NAMES
+    assert find_pointers(tree, [*NAMES, "link", "picture", "about.md", "long"]) == NAMES
 
 
 def test_rejects_pointers_that_remain_after_the_hook(tree: Path) -> None:
     log_lines: list[str] = []
     work = work_in(tree, log_lines)
-    warn_of_pointers(work, NAMES)
+    warn_about_pointers(work, NAMES)
     assert "pub/a b.jpg" in log_lines[0]
     (tree / NAMES[0]).write_bytes(b"\xff\xd8\0picture")
     with pytest.raises(BuildError, match=r"pub/ü\.jpg") as refused:
-        refuse_pointers(work, NAMES[:2])
+        reject_pointers(work, NAMES[:2])
     assert "a b.jpg" not in refused.value.message and "git lfs untrack" in refused.value.message
     (tree / NAMES[1]).unlink()
-    refuse_pointers(work, NAMES[:2])
+    reject_pointers(work, NAMES[:2])
     with pytest.raises(BuildError, match=r"lines\.jpg"):
-        refuse_pointers(work, NAMES)
+        reject_pointers(work, NAMES)
 
 
 def test_skips_the_check_without_pointers() -> None:
-    warn_of_pointers(SimpleNamespace(), ())
-    refuse_pointers(SimpleNamespace(), ())
+    warn_about_pointers(SimpleNamespace(), ())
+    reject_pointers(SimpleNamespace(), ())

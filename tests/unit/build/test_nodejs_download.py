@@ -94,7 +94,7 @@ def test_a_damaged_copy_is_replaced(settings: BuildSettings) -> None:
 def test_a_failed_download_leaves_no_file(
     settings: BuildSettings, mirror: Mirror, monkeypatch: pytest.MonkeyPatch, content: bytes, status: int, message: str
 ) -> None:
-    monkeypatch.setattr(nodejs, "LARGEST_BYTES", 2 * len(CONTENT))
+    monkeypatch.setattr(nodejs, "MAX_DOWNLOAD_BYTES", 2 * len(CONTENT))
     mirror.content, mirror.status = content, status
     with pytest.raises(BuildError, match=message) as raised:
         fetch(settings)
@@ -124,4 +124,4 @@ def test_another_architecture_is_refused(settings: BuildSettings, monkeypatch: p
 
 
 def test_the_default_mirror_is_the_official_one() -> None:
-    assert nodejs.mirror_of(BuildSettings()) == "https://nodejs.org/dist"
+    assert nodejs.mirror_url(BuildSettings()) == "https://nodejs.org/dist"

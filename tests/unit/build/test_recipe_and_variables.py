@@ -16,8 +16,8 @@ from trivet.changes.deploy.apm_extensions import missing_keys
 from trivet.errors import BuildError, InputError
 from trivet.model import Node
 from trivet.release.build import BuildSettings, PackageSource, release_name
-from trivet.release.build.recipe import needs_of, uses_composer
-from trivet.release.build.variables import environment_of, exports, ini_of
+from trivet.release.build.recipe import builder_spec, uses_composer
+from trivet.release.build.variables import build_environment, render_exports, render_ini
 
 
 def decoded(text: str) -> object:
@@ -25,14 +25,14 @@ def decoded(text: str) -> object:
 
 
 def test_packages_follow_the_application(tmp_path: Path) -> None:
-    plain = needs_of(application(tmp_path), BuildSettings())
+    plain = builder_spec(application(tmp_path), BuildSettings())
     assert {"php8.2-cli", "php8.2-intl", "composer", "tini"} <= set(plain.image.packages)
     assert "npm" not in plain.image.packages and plain.warnings == ()
     more = """
         dependencies: {nodejs: {grunt-cli: "*"}}
         runtime: {extensions: [xsl, sodium, json, imagick, newrelic, blackfire, ioncube]}
     """
-    needs = needs_of(application(tmp_path, more), BuildSettings())
+    needs = builder_spec(application(tmp_path, more), BuildSettings())
     assert {"npm", "php8.2-imagick"} == set(needs.image.packages) - set(plain.image.packages) - {"nodejs"}
     (warning,) = needs.warnings
     assert "runtime.extensions: `ioncube` is not supported" in warning
@@ -53,13 +53,13 @@ def test_warns_about_a_missing_vendor_key(tmp_path: Path) -> None:
     [("php:8.2", "bookworm", "php8.2-cli"), ("php:8.4", "trixie", "php8.4-cli"), ("nodejs:20", "trixie", "nodejs")],
 )
 def test_selects_the_debian_release_of_the_runtime(tmp_path: Path, runtime: str, release: str, package: str) -> None:
-    image = needs_of(application(tmp_path, text=f"name: a\ntype: {runtime}\n"), BuildSettings()).image
+    image = builder_spec(application(tmp_path, text=f"name: a\ntype: {runtime}\n"), BuildSettings()).image
     assert image.release == release and package in image.packages and release in image.name
 
 
 @pytest.mark.parametrize(("line", "wanted"), [("npm ci", True), ("cd x && npx gulp", True), ("# npm ci", False)])
 def test_installs_nodejs_if_the_hook_uses_it(tmp_path: Path, line: str, wanted: bool) -> None:
-    needs = needs_of(application(tmp_path, f"hooks: {{build: '{line}'}}"), BuildSettings())
+    needs = builder_spec(application(tmp_path, f"hooks: {{build: '{line}'}}"), BuildSettings())
     assert ("npm" in needs.image.packages) == wanted
 
 
@@ -72,7 +72,7 @@ def test_installs_nodejs_if_the_hook_uses_it(tmp_path: Path, line: str, wanted: 
 )
 def test_reports_unavailable_requirements(tmp_path: Path, text: str, said: str) -> None:
     with pytest.raises(BuildError) as error:
-        needs_of(application(tmp_path, text=text), BuildSettings())
+        builder_spec(application(tmp_path, text=text), BuildSettings())
     assert said in error.value.message and ".magento.app.yaml" in error.value.message
 
 
@@ -84,21 +84,21 @@ def test_a_source_supplies_only_what_debian_lacks(
 ) -> None:
     source = PackageSource("http://packages.example.com/php", tmp_path / "key.gpg")
     app = application(tmp_path, text=f"name: a\ntype: php:{version}\nruntime: {{extensions: [{extension}]}}\n")
-    image = needs_of(app, BuildSettings(php_source=source)).image
+    image = builder_spec(app, BuildSettings(php_source=source)).image
     assert image.release == "trixie" and {f"php{version}-cli", f"php{version}-{extension}"} <= set(image.packages)
     assert image.package_sources == ((source,) if from_source else ())
 
 
 def test_an_extension_without_a_package_is_refused(tmp_path: Path) -> None:
     with pytest.raises(BuildError, match=r"runtime\.extensions: Debian \w+ has no package for `nonsense`"):
-        needs_of(replace(application(tmp_path), extensions=("nonsense",)), BuildSettings())
+        builder_spec(replace(application(tmp_path), extensions=("nonsense",)), BuildSettings())
 
 
 def test_the_built_in_recipe_gets_python_and_composer(tmp_path: Path) -> None:
     app = application(
         tmp_path, text="name: a\ntype: php:8.4\nbuild: {flavor: none}\nhooks: {build: trivet-magento build}"
     )
-    assert uses_composer(app) and "python3" in needs_of(app, BuildSettings()).image.packages
+    assert uses_composer(app) and "python3" in builder_spec(app, BuildSettings()).image.packages
 
 
 def test_the_environment_of_a_build(tmp_path: Path) -> None:
@@ -113,7 +113,7 @@ def test_the_environment_of_a_build(tmp_path: Path) -> None:
         variables={"env:BOTH": "settings", "ADMIN_URL": "admin", "php:date.timezone": 'a"b'},
         secrets={"COMPOSER_AUTH": "{}"},
     )
-    environment = environment_of(app, settings, "1234")
+    environment = build_environment(app, settings, "1234")
     assert environment["MAGENTO_CLOUD_TREE_ID"] == environment["PLATFORM_TREE_ID"] == "1234"
     assert environment["MAGENTO_CLOUD_PROJECT"] == "abc" and environment["MAGENTO_CLOUD_APP_DIR"] == "/app"
     assert decoded(environment["PLATFORM_VARIABLES"]) == {"ADMIN_URL": "admin", "COMPOSER_AUTH": "{}"}
@@ -123,12 +123,12 @@ def test_the_environment_of_a_build(tmp_path: Path) -> None:
     assert environment["COMPOSER_AUTH"] == "{}" and environment["ADMIN_URL"] == "admin"
     absent = ("RELATIONSHIPS", "ROUTES", "ENVIRONMENT", "BRANCH")
     assert not [name for name in environment for end in absent if name.endswith(f"_{end}")]
-    assert ini_of(app, settings) == 'memory_limit = "2G"\ndate.timezone = "a\\"b"\n'
+    assert render_ini(app, settings) == 'memory_limit = "2G"\ndate.timezone = "a\\"b"\n'
 
 
 def test_exports_survive_shell_quoting(tmp_path: Path) -> None:
     script = tmp_path / "environment"
-    script.write_text(exports({"A": 'it\'s $HOME `x`\n"two"', "BAD-NAME": "x"}))
+    script.write_text(render_exports({"A": 'it\'s $HOME `x`\n"two"', "BAD-NAME": "x"}))
     said = subprocess.run(["sh", "-c", f'. {script}; printf %s "$A"'], check=True, capture_output=True, text=True)
     assert said.stdout == 'it\'s $HOME `x`\n"two"'
 

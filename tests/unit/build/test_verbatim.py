@@ -13,7 +13,7 @@ from tests.unit.build.applications import read, write_project
 from tests.unit.build.test_archive import rules
 from trivet.release.build import BuildError, tree_of_directory, verbatim
 from trivet.release.build.archive import pack
-from trivet.release.build.splice import Unfit, splice
+from trivet.release.build.splice import CannotSplice, splice
 from trivet.release.build.tree_id import blob_id
 
 THEME = "app/design/frontend/Acme/look"
@@ -66,7 +66,7 @@ def test_spliced_archive_equals_a_full_build(built, tmp_path, content):
     ],
 )
 def test_refuses_to_splice_files_that_the_build_changed(built, tmp_path, changed, absent, why):
-    with pytest.raises(Unfit, match=why):
+    with pytest.raises(CannotSplice, match=why):
         splice(tmp_path / "base", tmp_path / "got", built, changed, rules(), absent)
 
 
@@ -82,7 +82,7 @@ def shop(tmp_path):
 
 
 def sources(shop, hook=HOOK):
-    return verbatim.sources_of(
+    return verbatim.collect_sources(
         tree_of_directory(shop).contents("/"), shop, replace(read(shop), hooks={"build": hook}), ""
     )
 

@@ -10,14 +10,14 @@ from types import TracebackType
 from typing import Self
 
 from trivet.changes.run.events import Event
-from trivet.chaos.dependencies import Pace, Parts
-from trivet.chaos.record import Record
+from trivet.chaos.dependencies import Dependencies, Timing
+from trivet.chaos.record import FaultRecord
 from trivet.chaos.scenario import FaultInjector, Targets
-from trivet.chaos.timeline import Look, Sighting
+from trivet.chaos.timeline import DetectorEvent, HealthSample
 from trivet.node.health.facts import ClusterFacts
-from trivet.node.specs.contract import SettingValues
+from trivet.node.specs.service_spec import SettingValues
 from trivet.probe import ProbeReport
-from trivet.probe.report import Figures, Gap, Latency, Mark, Orders
+from trivet.probe.report import Gap, Latency, Mark, Orders, RequestStats
 from trivet.probe.workloads.demo import DEMO
 
 NODES = ("lab-1", "lab-2", "lab-3")
@@ -45,7 +45,7 @@ class FakeClock:
 
 
 @dataclass
-class FakeGround:
+class FakeInjector:
     """A fake fault injector. Tests set ``broken``, which determines the lab's health."""
 
     clock: FakeClock
@@ -97,20 +97,20 @@ class FakeGround:
         self.broken = broken
         self.changes.append((self.clock.now, broken))
 
-    def healthy_at(self, moment: float) -> bool:
+    def healthy_at(self, timestamp: float) -> bool:
         state = False
         for at, broken in self.changes:
-            if at <= moment:
+            if at <= timestamp:
                 state = broken
         return not state
 
 
-class FakeEyes:
+class FakeObserver:
     """Produces an instantaneous health sample every two seconds."""
 
-    def __init__(self, ground: FakeGround) -> None:
-        self._ground = ground
-        self._since = ground.clock.now
+    def __init__(self, injector: FakeInjector) -> None:
+        self._ground = injector
+        self._since = injector.clock.now
 
     def __enter__(self) -> Self:
         return self
@@ -120,16 +120,16 @@ class FakeEyes:
     ) -> None:
         pass
 
-    def health_samples(self) -> list[Look]:
+    def health_samples(self) -> list[HealthSample]:
         count = int((self._ground.clock.now - self._since) / 2) + 1
         moments = [self._since + 2 * number for number in range(count)]
         return [self._look(timestamp) for timestamp in moments]
 
-    def _look(self, moment: float) -> Look:
-        healthy = self._ground.healthy_at(moment)
-        return Look(moment, moment, healthy, () if healthy else (SICK,))
+    def _look(self, timestamp: float) -> HealthSample:
+        healthy = self._ground.healthy_at(timestamp)
+        return HealthSample(timestamp, timestamp, healthy, () if healthy else (SICK,))
 
-    def detector_events(self) -> list[Sighting]:
+    def detector_events(self) -> list[DetectorEvent]:
         return []
 
     def facts(self) -> ClusterFacts:
@@ -160,15 +160,15 @@ class FakeLoad:
         return [float(second) for second in range(int(self.clock.now - self.began))]
 
 
-def figures(requests: int = 100, **kinds: int) -> Figures:
+def request_stats(requests: int = 100, **kinds: int) -> RequestStats:
     """Build request statistics with failures by kind. Underscores in kinds become hyphens."""
     failed = {kind.replace("_", "-"): count for kind, count in kinds.items()}
-    return Figures(requests, sum(failed.values()), failed, Latency())
+    return RequestStats(requests, sum(failed.values()), failed, Latency())
 
 
 def report(
     marks: Sequence[Mark] = (Mark("before", 0.0), Mark("during", 10.0)),
-    kinds: dict[str, Figures] | None = None,
+    kinds: dict[str, RequestStats] | None = None,
     gaps: dict[str, Gap] | None = None,
     orders: Orders | None = None,
 ) -> ProbeReport:
@@ -179,9 +179,9 @@ def report(
         seconds=60.0,
         rate=50.0,
         urls=tuple(URLS),
-        total=figures(3000),
-        kinds=kinds or {"home": figures(), "order": figures()},
-        phases={"before": figures()},
+        total=request_stats(3000),
+        kinds=kinds or {"home": request_stats(), "order": request_stats()},
+        phases={"before": request_stats()},
         marks=tuple(marks),
         failures=(),
         longest_gap=max((gaps or {"": Gap(0.1, 5.0)}).values(), key=lambda gap: gap.seconds),
@@ -195,7 +195,7 @@ def report(
 
 
 @dataclass
-class World:
+class FakeLab:
     """A fake lab with all the dependencies of a suite."""
 
     directory: Path
@@ -206,17 +206,17 @@ class World:
     """The number of loads started before each time the gateway addresses were moved home."""
 
     def __post_init__(self) -> None:
-        self.ground = FakeGround(self.clock)
-        self.record = Record(self.directory)
-        self.parts = Parts(
+        self.ground = FakeInjector(self.clock)
+        self.record = FaultRecord(self.directory)
+        self.parts = Dependencies(
             ground=self.ground,
             homes=URLS,
-            eyes=lambda: FakeEyes(self.ground),
+            eyes=lambda: FakeObserver(self.ground),
             load=self._load,
             record=self.record,
             come_home=self._come_home,
             clock=self.clock,
-            pace=Pace(),
+            pace=Timing(),
         )
 
     def _come_home(self) -> None:
@@ -231,15 +231,15 @@ class World:
         self.clock.planned.append((self.clock.now + seconds, lambda: self.ground.set_broken(broken)))
 
 
-def breaks(ground: FaultInjector, _aim: Targets) -> None:
+def break_lab(injector: FaultInjector, _targets: Targets) -> None:
     """Make the lab unhealthy."""
-    assert isinstance(ground, FakeGround)
-    ground.done.append("inject")
-    ground.set_broken(True)
+    assert isinstance(injector, FakeInjector)
+    injector.done.append("inject")
+    injector.set_broken(True)
 
 
-def mends(ground: FaultInjector, _aim: Targets) -> None:
+def repair_lab(injector: FaultInjector, _targets: Targets) -> None:
     """Make the lab healthy."""
-    assert isinstance(ground, FakeGround)
-    ground.done.append("heal")
-    ground.set_broken(False)
+    assert isinstance(injector, FakeInjector)
+    injector.done.append("heal")
+    injector.set_broken(False)

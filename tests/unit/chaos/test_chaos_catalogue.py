@@ -10,13 +10,13 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.chaos.fake_lab import NODES, FakeClock, FakeGround
+from tests.unit.chaos.fake_lab import NODES, FakeClock, FakeInjector
 from trivet.chaos.faults.catalogue import FAULTS
-from trivet.chaos.faults.files import SPLIT
+from trivet.chaos.faults.files import SPLIT_BRAIN_SCRIPT
 from trivet.chaos.scenario import Scenario, Targets, Where
-from trivet.chaos.scenarios import catalogue, chosen
-from trivet.chaos.scenarios.network import between, ruleset
-from trivet.chaos.targets import aim_at
+from trivet.chaos.scenarios import catalogue, select_scenarios
+from trivet.chaos.scenarios.network import rules_between, ruleset
+from trivet.chaos.targets import select_targets
 from trivet.errors import ChaosHalted, InputError
 
 SERVICES = [
@@ -75,12 +75,12 @@ UNITS = {
 }
 
 
-def aim(scenario: Scenario) -> Targets:
+def targets_for(scenario: Scenario) -> Targets:
     return Targets(NODES, ()) if scenario.where is Where.ALL else Targets(NODES[1:2], (NODES[0], NODES[2]))
 
 
 def by_name(name: str) -> Scenario:
-    (scenario,) = chosen([name])
+    (scenario,) = select_scenarios([name])
     return scenario
 
 
@@ -91,7 +91,7 @@ def test_the_catalogue_is_complete() -> None:
 
 @pytest.mark.parametrize("scenario", catalogue(), ids=lambda scenario: scenario.name)
 def test_scenario_has_timeouts_an_idempotent_undo_and_the_right_group(scenario: Scenario) -> None:
-    ground = FakeGround(FakeClock())
+    ground = FakeInjector(FakeClock())
     assert 0 <= scenario.lasts <= 60 and 0 < scenario.limit <= 300
     assert scenario.sentence and str(scenario.goal).startswith("0 orders lost")
     told_by_services = {"services", "data"}
@@ -99,26 +99,26 @@ def test_scenario_has_timeouts_an_idempotent_undo_and_the_right_group(scenario: 
     if scenario.group in told_by_services:
         places |= {"trivet.chaos.faults.kinds", *(f"trivet.chaos.faults.{service}" for service in FAULTS)}
     assert scenario.inject.__module__ in places
-    scenario.inject(ground, aim(scenario))
+    scenario.inject(ground, targets_for(scenario))
     acted = list(ground.done)
     assert acted or scenario.obstacle(ground)
     if scenario.undo is not None:
         for _ in range(2):
-            scenario.undo(ground, aim(scenario))
+            scenario.undo(ground, targets_for(scenario))
         assert len(ground.done) > len(acted)
         assert scenario.lasts > 0 or scenario.obstacle(ground)
     if scenario.mend is not None:
-        scenario.mend(ground, aim(scenario))
+        scenario.mend(ground, targets_for(scenario))
     # A scenario that fails closed needs a manual repair action, or the suite would halt there.
     assert scenario.mend is not None or not scenario.human
 
 
 @pytest.mark.parametrize("scenario", catalogue(), ids=lambda scenario: scenario.name)
 def test_node_commands_are_valid_shell_scripts(scenario: Scenario) -> None:
-    ground = FakeGround(FakeClock())
+    ground = FakeInjector(FakeClock())
     for act in (scenario.inject, scenario.undo, scenario.mend):
         if act is not None:
-            act(ground, aim(scenario))
+            act(ground, targets_for(scenario))
     for line in ground.done:
         node, _, script = line.partition(": ")
         if node in NODES:
@@ -143,9 +143,9 @@ def test_scenario_goals() -> None:
 
 def test_targeted_units_are_installed_by_roles() -> None:
     roles = Path(__file__).parents[3] / "roles"
-    ground = FakeGround(FakeClock())
-    for scenario in chosen(["kill-*"]):
-        scenario.inject(ground, aim(scenario))
+    ground = FakeInjector(FakeClock())
+    for scenario in select_scenarios(["kill-*"]):
+        scenario.inject(ground, targets_for(scenario))
     for unit, role in UNITS.items():
         assert any(f"'{unit}.service'" in line for line in ground.done), unit
         texts = (path.read_text(encoding="utf-8") for path in (roles / role).rglob("*.yml"))
@@ -153,19 +153,19 @@ def test_targeted_units_are_installed_by_roles() -> None:
 
 
 def test_freezing_glusterd_does_not_freeze_its_bricks() -> None:
-    ground = FakeGround(FakeClock())
+    ground = FakeInjector(FakeClock())
     by_name("freeze-glusterd").inject(ground, Targets(("lab-1",), ()))
     by_name("freeze-nginx").inject(ground, Targets(("lab-1",), ()))
     assert "--kill-whom=main" in ground.done[0] and "--kill-whom=all" in ground.done[1]
 
 
 def test_partition_affects_only_bridge_ports() -> None:
-    assert between([["a"], ["b", "c"]]) == [
+    assert rules_between([["a"], ["b", "c"]]) == [
         'iifname { "a" } oifname { "b", "c" } drop',
         'iifname { "b", "c" } oifname { "a" } drop',
     ]
-    assert len(between([["a"], ["b"], ["c"]])) == 6
-    ground = FakeGround(FakeClock())
+    assert len(rules_between([["a"], ["b"], ["c"]])) == 6
+    ground = FakeInjector(FakeClock())
     by_name("loss").inject(ground, Targets(("lab-2",), ("lab-1", "lab-3")))
     assert (
         'iifname { "veth-lab-2" } oifname { "veth-lab-1", "veth-lab-3" } numgen random mod 100 < 30' in ground.done[0]
@@ -176,7 +176,8 @@ def test_partition_affects_only_bridge_ports() -> None:
 @pytest.mark.skipif(not shutil.which("unshare") or not shutil.which("nft"), reason="needs unshare and nft")
 def test_kernel_accepts_the_nftables_rules() -> None:
     rules = ruleset(
-        "trivet_chaos_test", between([["a"], ["b"]]) + between([["a"], ["b"]], "numgen random mod 100 < 30 drop")
+        "trivet_chaos_test",
+        rules_between([["a"], ["b"]]) + rules_between([["a"], ["b"]], "numgen random mod 100 < 30 drop"),
     )
     taken = subprocess.run(
         ["unshare", "--net", "nft", "-f", "-"], input=rules, capture_output=True, text=True, timeout=30, check=False
@@ -188,23 +189,23 @@ def test_kernel_accepts_the_nftables_rules() -> None:
 
 def test_split_brain_script_passes_the_linter() -> None:
     words = [sys.executable, "-m", "ruff", "check", "--isolated", "--quiet", "--select=F", "-"]
-    done = subprocess.run(words, input=SPLIT, capture_output=True, text=True)
+    done = subprocess.run(words, input=SPLIT_BRAIN_SCRIPT, capture_output=True, text=True)
     assert (done.returncode, done.stdout) == (0, "")
 
 
 def test_selects_scenarios_by_name_pattern_and_group() -> None:
-    assert [item.name for item in chosen(["loss", "power"])][-1] == "loss"
-    assert len(chosen(["kill-*"])) == len(SERVICES)
-    assert len(chosen([])) == len(catalogue())
+    assert [item.name for item in select_scenarios(["loss", "power"])][-1] == "loss"
+    assert len(select_scenarios(["kill-*"])) == len(SERVICES)
+    assert len(select_scenarios([])) == len(catalogue())
     with pytest.raises(InputError, match="no scenario matches 'kill-all'"):
-        chosen(["kill-all"])
+        select_scenarios(["kill-all"])
 
 
 def test_selects_targets_by_role(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("trivet.chaos.targets.writer", lambda _facts: "lab-2")
     primaries = {"cache": "lab-2", "session": "lab-3"}
     monkeypatch.setattr("trivet.chaos.targets.redis_primary", lambda _facts, instance: primaries[instance])
-    struck = {where: aim_at(where, NODES, {}).victims for where in Where}
+    struck = {where: select_targets(where, NODES, {}).victims for where in Where}
     assert struck == {
         Where.QUIET: ("lab-1",),
         Where.WRITER: ("lab-2",),
@@ -215,8 +216,8 @@ def test_selects_targets_by_role(monkeypatch: pytest.MonkeyPatch) -> None:
         Where.SESSION_REPLICA: ("lab-1",),
         Where.ALL: NODES,
     }
-    assert aim_at(Where.WRITER, NODES, {}).others == ("lab-1", "lab-3")
+    assert select_targets(Where.WRITER, NODES, {}).others == ("lab-1", "lab-3")
     monkeypatch.setattr("trivet.chaos.targets.writer", lambda _facts: None)
     for where in (Where.WRITER, Where.READER):
         with pytest.raises(ChaosHalted, match="cannot determine which node"):
-            aim_at(where, NODES, {})
+            select_targets(where, NODES, {})

@@ -10,9 +10,9 @@ import threading
 import time
 from pathlib import Path
 
-from tests.unit.chaos.fake_lab import FakeClock, FakeGround
+from tests.unit.chaos.fake_lab import FakeClock, FakeInjector
 from trivet.chaos import relay, watcher
-from trivet.chaos.delay import delay_begins, delay_ends, delay_obstacle
+from trivet.chaos.delay import delay_skip_reason, start_delay, stop_delay
 
 HEADER = "# pxname,svname,status\n"
 
@@ -20,15 +20,15 @@ HEADER = "# pxname,svname,status\n"
 def test_reports_only_servers_that_were_up() -> None:
     before = {"web/a": "UP", "web/b": "DOWN", "search/a": "UP"}
     now = {"web/a": "DOWN", "web/b": "DOWN", "search/a": "UP"}
-    assert list(watcher.taken_out(before, now)) == ["web/a DOWN"]
-    assert list(watcher.taken_out(before, {"haproxy": watcher.GONE})) == ["haproxy is not responding"]
-    assert list(watcher.taken_out({"haproxy": watcher.GONE}, {"haproxy": watcher.GONE})) == []
-    assert list(watcher.taken_out({"haproxy": watcher.GONE}, before)) == []
+    assert list(watcher.newly_down(before, now)) == ["web/a DOWN"]
+    assert list(watcher.newly_down(before, {"haproxy": watcher.UNRESPONSIVE})) == ["haproxy is not responding"]
+    assert list(watcher.newly_down({"haproxy": watcher.UNRESPONSIVE}, {"haproxy": watcher.UNRESPONSIVE})) == []
+    assert list(watcher.newly_down({"haproxy": watcher.UNRESPONSIVE}, before)) == []
 
 
 def test_reads_server_states_from_the_socket(tmp_path: Path) -> None:
     path = str(tmp_path / "admin.sock")
-    assert watcher.proxy_states(path) == {"haproxy": watcher.GONE}
+    assert watcher.proxy_states(path) == {"haproxy": watcher.UNRESPONSIVE}
     with socket.socket(socket.AF_UNIX) as listener:
         listener.bind(path)
         listener.listen()
@@ -98,15 +98,15 @@ def test_relay_delays_frames_and_keeps_their_order() -> None:
 
 
 def test_starts_and_stops_a_delay() -> None:
-    ground = FakeGround(FakeClock())
-    assert delay_obstacle(ground) is None
+    ground = FakeInjector(FakeClock())
+    assert delay_skip_reason(ground) is None
     ground.done.clear()
-    delay_begins(ground, "lab-2", 200)
+    start_delay(ground, "lab-2", 200)
     words = ground.done[-1].split()
     assert words[1:4] == ["-I", "-S", relay.__file__]
     assert words[4:] == ["trivet9", "veth-lab-2", "02:00:00:00:00:02", "late-trivet9", "trivet_chaos_lab", "200", "300"]
     ground.done.clear()
-    delay_ends(ground, "lab-2")
+    stop_delay(ground, "lab-2")
     assert ground.done == [
         "nft delete table netdev trivet_chaos_lab",
         "ip link delete late-trivet9",

@@ -15,13 +15,13 @@ from hypothesis import strategies as st
 
 from trivet.cli.main import app, report_errors
 from trivet.machines.ansible import load_environment
-from trivet.operations.new_inventory import Answers, Kind, files_of
+from trivet.operations.new_inventory import EnvironmentKind, InventoryRequest, inventory_files
 
 pytestmark = pytest.mark.slow
 
-FILES = files_of(
-    Answers(
-        kind=Kind.PRODUCTION,
+FILES = inventory_files(
+    InventoryRequest(
+        kind=EnvironmentKind.PRODUCTION,
         name="shop",
         nodes=["10.0.0.11", "10.0.0.12", "10.0.0.13"],
         gateways=["10.0.0.21", "10.0.0.22", "10.0.0.23"],
@@ -37,7 +37,7 @@ VERBS = [["converge"], ["doctor"], ["status"], ["recover"], ["restart", "--yes"]
 
 
 @st.composite
-def folders(draw: st.DrawFn) -> dict[str, str]:
+def inventories(draw: st.DrawFn) -> dict[str, str]:
     """Generate the files of an inventory, one of which is corrupt."""
     name = draw(st.sampled_from(NAMES))
     lines = FILES[name].splitlines(keepends=True)
@@ -55,7 +55,7 @@ def variables(draw: st.DrawFn) -> dict[str, str]:
     return draw(st.dictionaries(st.sampled_from(VARIABLES), st.sampled_from(odd), max_size=1))
 
 
-def ended(words: list[str]) -> tuple[object, str]:
+def run_trivet(words: list[str]) -> tuple[object, str]:
     """Run `trivet`, and return its exit code and standard error."""
     said = io.StringIO()
     with redirect_stderr(said), redirect_stdout(io.StringIO()), pytest.raises(SystemExit) as end, report_errors():
@@ -64,7 +64,7 @@ def ended(words: list[str]) -> tuple[object, str]:
 
 
 @settings(max_examples=50, derandomize=True, deadline=None)
-@given(folders(), variables(), st.sampled_from(VERBS))
+@given(inventories(), variables(), st.sampled_from(VERBS))
 def test_reports_bad_input_and_changes_nothing(files: dict[str, str], beside: dict[str, str], verb: list[str]) -> None:
     with tempfile.TemporaryDirectory() as directory, pytest.MonkeyPatch.context() as patch:
         inventory = Path(directory, "shop")
@@ -80,7 +80,7 @@ def test_reports_bad_input_and_changes_nothing(files: dict[str, str], beside: di
         patch.setenv("HOME", directory)
         for name, value in beside.items():
             patch.setenv(name, value)
-        code, stderr = ended([verb[0], "./shop", *verb[1:]])
+        code, stderr = run_trivet([verb[0], "./shop", *verb[1:]])
         assert "Traceback" not in stderr and "unexpected" not in stderr, stderr
         assert code in (1, 2, 3) and (stderr or code == 2)
         assert not list(Path(directory).rglob("here"))

@@ -15,7 +15,7 @@ from trivet.api import Release
 from trivet.cli import build as command
 from trivet.cli.main import app
 from trivet.errors import InputError
-from trivet.operations.builds import application_named
+from trivet.operations.builds import select_application
 from trivet.release.project import check
 
 
@@ -46,9 +46,9 @@ def test_requires_an_application_if_there_are_several(tmp_path: Path) -> None:
     write_project(tmp_path / "project")
     write_project(tmp_path / "project" / "front", "name: front\ntype: nodejs:18\n")
     applications = check(tmp_path / "project").applications
-    assert application_named(applications, "front").name == "front"
+    assert select_application(applications, "front").name == "front"
     with pytest.raises(InputError, match="several applications: front, shop; select one with --application"):
-        application_named(sorted(applications, key=lambda one: one.name), None)
+        select_application(sorted(applications, key=lambda one: one.name), None)
 
 
 def test_json_has_the_log_and_the_release(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

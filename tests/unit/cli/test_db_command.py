@@ -23,13 +23,13 @@ def loaded(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[bytes]:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
     given = environment()
     relationships = {"database": {"scheme": "mysql", "path": "shop"}}
-    monkeypatch.setattr("trivet.operations.application.located", lambda name: replace(given, name=name))
+    monkeypatch.setattr("trivet.operations.application.locate_environment", lambda name: replace(given, name=name))
     monkeypatch.setattr(
-        "trivet.api.data.enter",
+        "trivet.api.data.connect_to_application",
         lambda found, _node, **_options: ApplicationClient(found, found.nodes[0], "shop-0", {}, relationships),
     )
     monkeypatch.setattr(ApplicationClient, "load", lambda _self, _relationship, lines: taken.extend(lines))
-    monkeypatch.setattr(ApplicationClient, "ask", lambda *_arguments: "table\titem\ntable\tsale\n")
+    monkeypatch.setattr(ApplicationClient, "query", lambda *_arguments: "table\titem\ntable\tsale\n")
     return taken
 
 

@@ -14,7 +14,7 @@ import typer
 from typer.testing import CliRunner
 
 from trivet.cli import environment
-from trivet.cli.main import app, application
+from trivet.cli.main import app, create_app
 from trivet.cli.parsing import DEPRECATED_OPTIONS
 from trivet.model.deprecated_commands import DEPRECATED_COMMANDS
 
@@ -23,7 +23,7 @@ SPELLINGS = {**DEPRECATED_COMMANDS, "environment sleep": "environment pause", "e
 
 def find_command(path: list[str]) -> Any:
     """Load a command the way the entry point does."""
-    command: Any = typer.main.get_command(application(path))
+    command: Any = typer.main.get_command(create_app(path))
     for name in path:
         command = command.commands[name]
     return command
@@ -37,7 +37,7 @@ def functions(command: Any) -> object:
 
 def run_help(path: list[str]) -> str:
     argv = [*path, "--help"]
-    result = CliRunner().invoke(application(argv), argv)
+    result = CliRunner().invoke(create_app(argv), argv)
     assert result.exit_code == 0, result.output
     return result.output
 

@@ -30,7 +30,7 @@ def errors(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
                 say(node, line)
         return problems
 
-    monkeypatch.setattr("trivet.operations.application.located", lambda _name: environment())
+    monkeypatch.setattr("trivet.operations.application.locate_environment", lambda _name: environment())
     monkeypatch.setattr("trivet.operations.application.read_log", read_log)
     return problems
 

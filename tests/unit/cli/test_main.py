@@ -14,7 +14,7 @@ import pytest
 import typer
 from typer.testing import CliRunner
 
-from trivet.cli.main import app, application, report_errors
+from trivet.cli.main import app, create_app, report_errors
 
 PROJECT = Path(__file__).resolve().parents[3] / "pyproject.toml"
 
@@ -106,7 +106,7 @@ def test_help_starts_with_a_short_summary(name: str, command: Any) -> None:
 
 
 def test_summary_help_matches_the_full_help() -> None:
-    listed, whole = (CliRunner().invoke(made, ["--help"]) for made in (application(["--help"]), app))
+    listed, whole = (CliRunner().invoke(made, ["--help"]) for made in (create_app(["--help"]), app))
     assert listed.output == whole.output and "upscale" in listed.output
 
 

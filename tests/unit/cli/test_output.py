@@ -13,7 +13,7 @@ from rich.console import Group
 from rich.table import Table
 from rich.text import Text
 
-from trivet.cli.main import _tell
+from trivet.cli.main import _print_error
 from trivet.cli.output import Output
 
 SAID = [
@@ -40,7 +40,7 @@ def test_prints_markup_literally(text: str, capsys: pytest.CaptureFixture[str]) 
     for thing in (text, Text(text, style="red"), Group(Text(text))):
         output.print(thing)
         assert capsys.readouterr().out == f"{text}\n"
-    _tell(text, text)
+    _print_error(text, text)
     assert capsys.readouterr().err == f"error: {text}\n  next: {text}\n"
 
 

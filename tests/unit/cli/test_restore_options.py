@@ -10,11 +10,11 @@ import pytest
 from trivet.changes.backup.restore import RestoreScope, RestoreTarget
 from trivet.errors import InputError
 from trivet.node.services.backup.catalogue import LATEST
-from trivet.operations.restore import RestoreRequest, moment_of, validated
+from trivet.operations.restore import RestoreRequest, parse_point_in_time, validate_request
 
 
-def wish(**options: Any) -> RestoreTarget:
-    return validated(RestoreRequest(**options))
+def restore_target(**options: Any) -> RestoreTarget:
+    return validate_request(RestoreRequest(**options))
 
 
 @pytest.mark.parametrize(
@@ -28,7 +28,7 @@ def wish(**options: Any) -> RestoreTarget:
     ],
 )
 def test_options_select_the_scope(options: Any, aim: Any) -> None:
-    assert wish(**options).aim is aim
+    assert restore_target(**options).aim is aim
 
 
 @pytest.mark.parametrize(
@@ -46,13 +46,13 @@ def test_options_select_the_scope(options: Any, aim: Any) -> None:
 )
 def test_rejects_conflicting_options(options: Any) -> None:
     with pytest.raises(InputError):
-        wish(**options)
+        restore_target(**options)
 
 
 def test_time_defaults_to_utc() -> None:
-    assert moment_of("2026-11-30 14:03:20") == 1796047400
-    assert moment_of("2026-11-30T15:03:20+01:00") == 1796047400
-    assert moment_of("") is None
+    assert parse_point_in_time("2026-11-30 14:03:20") == 1796047400
+    assert parse_point_in_time("2026-11-30T15:03:20+01:00") == 1796047400
+    assert parse_point_in_time("") is None
 
 
 @pytest.mark.parametrize(
@@ -67,18 +67,22 @@ def test_time_defaults_to_utc() -> None:
     ],
 )
 def test_parses_common_time_formats(text: str, seconds: float) -> None:
-    assert moment_of(text) == 1796047380 + seconds
+    assert parse_point_in_time(text) == 1796047380 + seconds
 
 
 def test_hour_may_have_one_digit_but_no_fraction() -> None:
-    assert moment_of("2026-11-30 9:30") == moment_of("2026-11-30T09:30")
+    assert parse_point_in_time("2026-11-30 9:30") == parse_point_in_time("2026-11-30T09:30")
     for text in ("2026-11-30 14,45", "2026-11-30T14.5"):
         with pytest.raises(InputError, match="is not a valid time"):
-            moment_of(text)
+            parse_point_in_time(text)
 
 
 def test_everything_defaults_to_latest() -> None:
-    assert wish(everything=True).moment == LATEST
-    assert wish(everything=True, backup="20261130-140000").moment is None
-    assert wish(database="shop").moment is None
-    assert wish(database="shop", to="latest").moment == wish(database="shop", to="Latest").moment == LATEST
+    assert restore_target(everything=True).moment == LATEST
+    assert restore_target(everything=True, backup="20261130-140000").moment is None
+    assert restore_target(database="shop").moment is None
+    assert (
+        restore_target(database="shop", to="latest").moment
+        == restore_target(database="shop", to="Latest").moment
+        == LATEST
+    )

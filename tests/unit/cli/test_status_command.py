@@ -10,10 +10,10 @@ from rich.console import Console
 from typer.testing import CliRunner
 
 from trivet.cli.main import app
-from trivet.cli.status import shown
+from trivet.cli.status import format_health
 from trivet.errors import InputError
 from trivet.model import Environment, Node
-from trivet.node.health.findings import AS_IT_SHOULD_BE, Finding, State
+from trivet.node.health.findings import HEALTHY_REASON, Finding, State
 from trivet.node.status.assess import HealthReport
 
 ENVIRONMENT = Environment(
@@ -24,7 +24,7 @@ ENVIRONMENT = Environment(
     size="6",
     domains=("shop.example",),
 )
-WELL = Finding("web", "shop-1", State.HEALTHY, AS_IT_SHOULD_BE)
+WELL = Finding("web", "shop-1", State.HEALTHY, HEALTHY_REASON)
 WAITS = Finding("host", "shop-1", State.HEALTHY, "mariadb waits for a restart by the next rotation")
 HELD = Finding("gateway", None, State.HEALTHY, "192.0.2.21 of shop-1 is held by shop-2")
 PAUSED = Finding("host", "shop-1", State.HEALTHY, "its agent repairs nothing: paused", "trivet agent resume shop")
@@ -34,7 +34,7 @@ BROKEN = Finding("search", "shop-1", State.BROKEN, "opensearch does not run", "j
 def lines_of(*findings: Finding, colours: bool = False) -> list[str]:
     """Return the lines below the table."""
     console = Console(file=io.StringIO(), width=200, color_system="standard" if colours else None)
-    console.print(shown(ENVIRONMENT, HealthReport("shop", ("shop-1",), (), findings)))
+    console.print(format_health(ENVIRONMENT, HealthReport("shop", ("shop-1",), (), findings)))
     text = console.file.getvalue()  # type: ignore[attr-defined]
     return [line.rstrip() for line in text.splitlines()][text[: text.rindex("\u2518")].count("\n") + 1 :]
 

@@ -246,9 +246,9 @@ def test_broken_node_python_reports_its_output(folder: Path) -> None:
 # ---------------------------------------------------------------------------------------------------- galera_state
 
 
-def agent(folder: Path, answer: dict[str, Any]) -> None:
+def agent(folder: Path, response: dict[str, Any]) -> None:
     program(
-        folder, "trivet-agent", f"#!/bin/sh\necho \"$*\" > {folder}/asked\ncat <<'EOF'\n{json.dumps(answer)}\nEOF\n"
+        folder, "trivet-agent", f"#!/bin/sh\necho \"$*\" > {folder}/asked\ncat <<'EOF'\n{json.dumps(response)}\nEOF\n"
     )
 
 

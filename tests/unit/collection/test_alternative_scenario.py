@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import yaml
 
-from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.registry import settings_of, terms_of
+from trivet.node.specs.service_spec import SettingValues
 from trivet.paths import collection_root
 
 NEED_SECOND_MACHINE = {"backup_enabled"}

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 import yaml
 
-from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.registry import SETTINGS, settings_of
+from trivet.node.specs.service_spec import SettingValues
 
 ROOT = Path(__file__).resolve().parents[3]
 ROLES = sorted(path.parent.name for path in (ROOT / "roles").glob("*/defaults"))

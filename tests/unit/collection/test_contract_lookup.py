@@ -11,8 +11,8 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.loader import init_plugin_loader
 from ansible.template import Templar, trust_as_template
 
-from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.registry import for_roles
+from trivet.node.specs.service_spec import SettingValues
 from trivet.paths import collections_path
 
 init_plugin_loader(collections_path().split(":"))

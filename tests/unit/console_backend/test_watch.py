@@ -43,7 +43,7 @@ def until(holds: Callable[[], object]) -> None:
 
 def test_many_readers_share_one_poll_while_backups_hang(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(watch, "TICK_SECONDS", 0.001)
-    monkeypatch.setitem(watch.PAUSES_SECONDS, "status", (60, 60))
+    monkeypatch.setitem(watch.POLL_INTERVALS, "status", (60, 60))
     sight = Counted()
     with closing(watch.Watch("live", lambda name: nullcontext(sight))) as watching:
         until(lambda: watching.last("status").value and sight.asked["round"] > 50)

@@ -40,19 +40,19 @@ def closed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[[str], P
 
 def test_adds_rules_once_and_removes_them(closed: Callable[[str], Path]) -> None:
     rules = closed("DROP")
-    forwarding.let_pass("lab1")
-    forwarding.let_pass("lab1")
+    forwarding.allow_bridge("lab1")
+    forwarding.allow_bridge("lab1")
     assert rules.read_text().splitlines()[1:] == [
         "--in-interface lab1 --jump ACCEPT",
         "--out-interface lab1 --match conntrack --ctstate RELATED,ESTABLISHED --jump ACCEPT",
     ]
-    forwarding.forget("lab1")
+    forwarding.remove_rules("lab1")
     assert rules.read_text() == "-P FORWARD DROP\n"
 
 
 def test_adds_no_rules_under_an_accept_policy(closed: Callable[[str], Path], monkeypatch: pytest.MonkeyPatch) -> None:
     rules = closed("ACCEPT")
-    forwarding.let_pass("lab1")
+    forwarding.allow_bridge("lab1")
     assert rules.read_text() == "-P FORWARD ACCEPT\n"
     monkeypatch.setenv("PATH", "/nowhere")
-    forwarding.let_pass("lab1")
+    forwarding.allow_bridge("lab1")

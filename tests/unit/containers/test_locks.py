@@ -11,12 +11,12 @@ from pathlib import Path
 
 import pytest
 
-from trivet.containers.locks import in_turn
+from trivet.containers.locks import fifo_lock
 
 HOLD = """
 import sys, time
 from pathlib import Path
-from trivet.containers.locks import in_turn
+from trivet.containers.locks import fifo_lock as in_turn
 with in_turn(Path(sys.argv[1]), lambda: None):
     print("in", flush=True)
     time.sleep(60)
@@ -27,11 +27,11 @@ def test_grants_the_lock_in_arrival_order_and_leaves_no_files(tmp_path: Path) ->
     order: list[int] = []
 
     def come(number: int, waits: threading.Event) -> None:
-        with in_turn(tmp_path / "it", waits.set):
+        with fifo_lock(tmp_path / "it", waits.set):
             order.append(number)
 
     threads = []
-    with in_turn(tmp_path / "it", lambda: None):
+    with fifo_lock(tmp_path / "it", lambda: None):
         for number in range(5):
             waits = threading.Event()
             threads.append(threading.Thread(target=come, args=(number, waits)))
@@ -50,7 +50,7 @@ def test_skips_a_killed_holder(tmp_path: Path) -> None:
         entered = threading.Event()
 
         def come() -> None:
-            with in_turn(tmp_path / "it", waits.set):
+            with fifo_lock(tmp_path / "it", waits.set):
                 entered.set()
 
         thread = threading.Thread(target=come)
@@ -59,7 +59,7 @@ def test_skips_a_killed_holder(tmp_path: Path) -> None:
         os.kill(held.pid, signal.SIGKILL)
     assert entered.wait(5)
     thread.join(5)
-    with in_turn(tmp_path / "it", lambda: None):
+    with fifo_lock(tmp_path / "it", lambda: None):
         assert len(list(tmp_path.iterdir())) == 1
 
 
@@ -67,7 +67,7 @@ def test_skips_a_waiter_that_gave_up(tmp_path: Path) -> None:
     def give_up() -> None:
         raise TimeoutError
 
-    with in_turn(tmp_path / "it", lambda: None):
-        with pytest.raises(TimeoutError), in_turn(tmp_path / "it", give_up):
+    with fifo_lock(tmp_path / "it", lambda: None):
+        with pytest.raises(TimeoutError), fifo_lock(tmp_path / "it", give_up):
             time.sleep(0)
         assert len(list(tmp_path.iterdir())) == 1

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from trivet.changes.deploy.compose import Composed, compose
+from trivet.changes.deploy.compose import DeployConfiguration, compose
 from trivet.errors import InputError
 from trivet.model import Environment, Node
 from trivet.node.specs.registry import terms_of
@@ -69,7 +69,7 @@ def release(name: str) -> Release:
 
 
 @pytest.fixture
-def together(tmp_path: Path) -> Composed:
+def together(tmp_path: Path) -> DeployConfiguration:
     for name, text in FILES.items():
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(text, encoding="utf-8")
@@ -85,7 +85,7 @@ def relationships(variables: Mapping[str, str]) -> dict[str, Any]:
     return found
 
 
-def test_each_application_has_its_own_instance(together: Composed) -> None:
+def test_each_application_has_its_own_instance(together: DeployConfiguration) -> None:
     shop, api = together.instance.together
     assert (shop.application, api.application) == ("shop", "api")
     assert shop.address != api.address and shop.name != api.name and shop.release != api.release
@@ -97,13 +97,13 @@ def test_each_application_has_its_own_instance(together: Composed) -> None:
     assert "pm = ondemand" in api.files["php-fpm.conf"] and "pm = " not in shop.files["php-fpm.conf"]
 
 
-def test_application_can_reach_the_other_one(together: Composed) -> None:
+def test_application_can_reach_the_other_one(together: DeployConfiguration) -> None:
     shop, api = together.instance.together
     found = relationships(shop.environment)["prices"][0]
     assert (found["host"], found["scheme"], found["service"]) == (api.address, "http", "api")
 
 
-def test_routes_lead_to_their_application(together: Composed) -> None:
+def test_routes_lead_to_their_application(together: DeployConfiguration) -> None:
     sites = together.instance.sites
     assert set(sites) == {DOMAIN, f"api.{DOMAIN}"}
     own = sites[DOMAIN]
@@ -111,7 +111,7 @@ def test_routes_lead_to_their_application(together: Composed) -> None:
     assert "http://trivet_shop;" not in sites[f"api.{DOMAIN}"]
 
 
-def test_changing_one_application_creates_a_new_main_instance(together: Composed, tmp_path: Path) -> None:
+def test_changing_one_application_creates_a_new_main_instance(together: DeployConfiguration, tmp_path: Path) -> None:
     (tmp_path / "api/.magento.app.yaml").write_text(API.replace("tick.php", "tock.php"), encoding="utf-8")
     project = check(tmp_path, environment="test", domains=[DOMAIN])
     applications = {item.name: item for item in project.applications}
@@ -121,7 +121,7 @@ def test_changing_one_application_creates_a_new_main_instance(together: Composed
     assert other.instance.beside[0].name != together.instance.beside[0].name
 
 
-def test_hooks_get_a_stable_secret_and_the_mail_server(together: Composed, tmp_path: Path) -> None:
+def test_hooks_get_a_stable_secret_and_the_mail_server(together: DeployConfiguration, tmp_path: Path) -> None:
     project = check(tmp_path, environment="test", domains=[DOMAIN])
     here = environment()
 
@@ -136,14 +136,14 @@ def test_hooks_get_a_stable_secret_and_the_mail_server(together: Composed, tmp_p
     assert given(trivet_secrets={"application_key": "z", "redis_password": "y"})["PLATFORM_PROJECT_ENTROPY"] != entropy
 
 
-def test_magento_purges_only_when_the_cache_is_enabled(together: Composed, tmp_path: Path) -> None:
+def test_magento_purges_only_when_the_cache_is_enabled(together: DeployConfiguration, tmp_path: Path) -> None:
     (tmp_path / "bin").mkdir()
     (tmp_path / "bin/magento").touch()
     project = check(tmp_path, environment="test", domains=[DOMAIN])
     shop, api = sorted(project.applications, key=lambda item: item.name, reverse=True)
     kind, override = "CONFIG__DEFAULT__SYSTEM__FULL_PAGE_CACHE__CACHING_APPLICATION", "MAGENTO_DC__OVERRIDE"
 
-    def composed(enabled: bool, custom: Mapping[str, str]) -> Composed:
+    def composed(enabled: bool, custom: Mapping[str, str]) -> DeployConfiguration:
         there = replace(environment(), terms=terms_of({"cache_enabled": enabled}))
         return compose(there, project, shop, release("shop"), tmp_path, custom, beside=[(api, release("api"))])
 
@@ -162,7 +162,7 @@ def test_magento_purges_only_when_the_cache_is_enabled(together: Composed, tmp_p
             composed(True, {f"env:{name}": value})
 
 
-def test_only_magento_gets_its_variables_in_env(together: Composed, tmp_path: Path) -> None:
+def test_only_magento_gets_its_variables_in_env(together: DeployConfiguration, tmp_path: Path) -> None:
     (tmp_path / "bin").mkdir()
     (tmp_path / "bin/magento").touch()
     project = check(tmp_path, environment="test", domains=[DOMAIN])

@@ -5,10 +5,10 @@ from __future__ import annotations
 
 import pytest
 
-from trivet.changes.deploy.database import Account, accounts_script, password, user_name
+from trivet.changes.deploy.database import Account, accounts_script, derive_password, user_name
 from trivet.errors import InputError
 from trivet.release.project.services import Service
-from trivet.release.runtime.access import database_name, rights_of
+from trivet.release.runtime.access import database_name, endpoint_privileges
 
 
 def service(**configuration: object) -> Service:
@@ -27,9 +27,14 @@ def test_rejects_a_name_that_is_invalid_in_mariadb() -> None:
 
 
 def test_passwords_depend_only_on_key_and_account() -> None:
-    one = password("key", "shop", "mysql", "admin")
-    assert one == password("key", "shop", "mysql", "admin")
-    assert len({one, password("key", "shop", "mysql", "reader"), password("other", "shop", "mysql", "admin")}) == 3
+    one = derive_password("key", "shop", "mysql", "admin")
+    assert one == derive_password("key", "shop", "mysql", "admin")
+    assert (
+        len(
+            {one, derive_password("key", "shop", "mysql", "reader"), derive_password("other", "shop", "mysql", "admin")}
+        )
+        == 3
+    )
     assert len(one) >= 40 and "'" not in one
 
 
@@ -38,9 +43,9 @@ def test_privileges_match_the_endpoint() -> None:
         schemas=["main", "quote"],
         endpoints={"reader": {"default_schema": "main", "privileges": {"main": "ro", "quote": "rw"}}},
     )
-    assert rights_of(given, "reader") == {"main": "ro", "quote": "rw"}
-    assert rights_of(given, "mysql") == {"main": "admin", "quote": "admin"}
-    assert rights_of(service(), "mysql") == {"main": "admin"}
+    assert endpoint_privileges(given, "reader") == {"main": "ro", "quote": "rw"}
+    assert endpoint_privileges(given, "mysql") == {"main": "admin", "quote": "admin"}
+    assert endpoint_privileges(service(), "mysql") == {"main": "admin"}
 
 
 def test_grants_before_revoking() -> None:

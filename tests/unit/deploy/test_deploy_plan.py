@@ -13,13 +13,13 @@ from trivet.changes.deploy.plan import (
     DEPLOY_STEPS,
     ROLLBACK,
     ROLLBACK_STEPS,
-    Data,
+    DataLocations,
     DeployPlan,
     DeployProgress,
     DeployStep,
-    earlier_agents,
-    left_behind,
-    other_change,
+    orphaned_data_refusals,
+    outdated_agent_refusals,
+    unfinished_change_refusals,
 )
 from trivet.node.specs.application import STEPS
 
@@ -94,12 +94,12 @@ def test_rollback_has_no_migration_check_or_hook() -> None:
 def test_unfinished_change_refuses_a_deploy() -> None:
     done = {"state": "done", "change": {"summary": "restart"}, "owner": "anna"}
     halted = {"state": "halted", "change": {"summary": "resize to size 12", "kind": "resize"}, "owner": "anna"}
-    assert other_change("production", [done]) == ()
-    (refusal,) = other_change("production", [halted, done])
+    assert unfinished_change_refusals("production", [done]) == ()
+    (refusal,) = unfinished_change_refusals("production", [halted, done])
     assert "resize to size 12 by anna is unfinished" in refusal.reason
     assert refusal.next_command == "trivet rollout status production"
     deploy = {"state": "running", "change": PLAN.to_dict()["change"], "owner": "anna"}
-    assert other_change("production", [deploy])[0].next_command == "trivet deploy production --resume"
+    assert unfinished_change_refusals("production", [deploy])[0].next_command == "trivet deploy production --resume"
 
 
 def test_distinguishes_kinds_of_change() -> None:
@@ -108,13 +108,21 @@ def test_distinguishes_kinds_of_change() -> None:
 
 
 def test_refuses_a_release_that_would_orphan_data() -> None:
-    serving = Data("shop", frozenset({"shop", "shop_extra"}), frozenset({"/srv/shared/files/var"}))
-    more = Data("shop", serving.databases | {"shop_more"}, serving.mounts | {"/srv/shared/media"})
-    assert left_behind("production", serving, serving) == left_behind("production", serving, more) == ()
-    (refusal,) = left_behind("production", serving, Data("store", frozenset({"store"}), serving.mounts))
+    serving = DataLocations("shop", frozenset({"shop", "shop_extra"}), frozenset({"/srv/shared/files/var"}))
+    more = DataLocations("shop", serving.databases | {"shop_more"}, serving.mounts | {"/srv/shared/media"})
+    assert (
+        orphaned_data_refusals("production", serving, serving)
+        == orphaned_data_refusals("production", serving, more)
+        == ()
+    )
+    (refusal,) = orphaned_data_refusals(
+        "production", serving, DataLocations("store", frozenset({"store"}), serving.mounts)
+    )
     assert "application shop was renamed to store" in refusal.reason
     assert refusal.reason.endswith("database shop, database shop_extra")
-    (refusal,) = left_behind("production", serving, Data("shop", serving.databases, frozenset({"/srv/shared/other"})))
+    (refusal,) = orphaned_data_refusals(
+        "production", serving, DataLocations("shop", serving.databases, frozenset({"/srv/shared/other"}))
+    )
     assert "names have changed" in refusal.reason and "directory /srv/shared/files/var" in refusal.reason
     assert refusal.next_command == "restore the old name, or run: trivet deploy production DIR --leave-data"
 
@@ -122,10 +130,10 @@ def test_refuses_a_release_that_would_orphan_data() -> None:
 def test_outdated_agent_requires_a_converge() -> None:
     """An old agent would fail on an unknown step in the middle of the deploy."""
     listed = {"prod-1": {"steps": STEPS}, "prod-2": {"releases": []}}
-    (refusal,) = earlier_agents("production", listed)
+    (refusal,) = outdated_agent_refusals("production", listed)
     assert refusal.reason.startswith("prod-2: ")
     assert refusal.next_command == "trivet converge production"
-    assert earlier_agents("production", {"prod-1": {"steps": STEPS}}) == ()
+    assert outdated_agent_refusals("production", {"prod-1": {"steps": STEPS}}) == ()
 
 
 def test_a_journal_without_the_step_runtime_resumes_where_it_ended() -> None:

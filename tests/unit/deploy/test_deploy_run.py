@@ -12,11 +12,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.unit.deploy.test_deploy_plan import PLAN
+from trivet.changes.deploy.hold_decision import Decision
 from trivet.changes.deploy.plan import DEPLOY_STEPS, DeployProgress, DeployStep
 from trivet.changes.deploy.run import DeployContext, DeployRun
 from trivet.changes.deploy.steps import DeploySteps
-from trivet.changes.deploy.wait import Decision
-from trivet.changes.run.events import unheard
+from trivet.changes.run.events import ignore_event
 from trivet.changes.run.journal import Journal
 from trivet.changes.run.lease import HeldLease
 from trivet.changes.run.steps import StepContext
@@ -111,14 +111,14 @@ class Held:
 
 def run(world: World, journal: Lines, stop: StopRequest | None = None) -> DeployRun:
     """Run one runner, which starts the deploy or resumes it from the journal."""
-    under_way = StepContext(cast(HeldLease, Held()), cast(Journal, journal), unheard, stop or StopRequest())
+    under_way = StepContext(cast(HeldLease, Held()), cast(Journal, journal), ignore_event, stop or StopRequest())
     standing = DeployProgress.of(journal.lines)
     fake = cast(DeploySteps, world)
     made = DeployRun(
         PLAN, DeployContext(composed=cast(Any, Composed()), release=cast(Any, Composed())), under_way, fake, list
     )
     made.held = standing.held
-    made.through(standing.remaining(DEPLOY_STEPS))
+    made.run_steps(standing.remaining(DEPLOY_STEPS))
     return made
 
 

@@ -12,7 +12,7 @@ from tests.unit.deploy.test_deploy_plan import PLAN
 from tests.unit.deploy.test_deploy_run import Lines, World
 from tests.unit.environments import environment
 from trivet.changes.deploy import runner
-from trivet.changes.run.events import unheard
+from trivet.changes.run.events import ignore_event
 from trivet.changes.run.stop import StopRequest
 from trivet.errors import ChangeHalted, LeaseHeld
 
@@ -28,8 +28,8 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
 def failed(error: BaseException, *, held: bool, beyond_return: bool) -> Lines:
     journal = Lines()
     run = SimpleNamespace(held=held, beyond_return=beyond_return)
-    made = runner.DeployRunner(environment(), cast(Any, None), "owner", unheard, StopRequest())
-    made._failed(cast(Any, journal), PLAN, cast(Any, run), error)
+    made = runner.DeployRunner(environment(), cast(Any, None), "owner", ignore_event, StopRequest())
+    made._handle_failure(cast(Any, journal), PLAN, cast(Any, run), error)
     return journal
 
 

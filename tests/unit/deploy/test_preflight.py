@@ -12,7 +12,7 @@ from tests.unit.project.test_check import write
 from trivet.api import init_project
 from trivet.changes.deploy.compose import compose
 from trivet.changes.deploy.preflight import check_for
-from trivet.changes.deploy.source import PROJECT, Source, keep_project
+from trivet.changes.deploy.source import PROJECT_DIRECTORY, Source, save_project_files
 from trivet.errors import InputError
 from trivet.model.application import Application
 from trivet.node.specs.registry import terms_of
@@ -144,8 +144,8 @@ def test_the_recipe_uses_rabbitmq_where_there_is_one(tmp_path, enabled):
 def test_a_built_release_is_redeployed_as_it_was_built(tmp_path):
     folder = shop(tmp_path / "shop", packages=[{"name": "a/b", "require": {"ext-gmp": "*"}}])
     project, built = checked(folder, **AUTH), replace(release("magento"), directory=tmp_path)
-    keep_project(tree_of_directory(folder), project, built)
-    again = check_for(target(), tmp_path / PROJECT, built=["magento"], active_php=str)
+    save_project_files(tree_of_directory(folder), project, built)
+    again = check_for(target(), tmp_path / PROJECT_DIRECTORY, built=["magento"], active_php=str)
     assert (again.errors, again.warnings, again.applications) == ((), (), project.applications)
 
 

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from tests.unit.deploy.test_compose import environment, release
-from trivet.changes.deploy.compose import Composed, compose
-from trivet.changes.deploy.source import PROJECT, keep_project
+from trivet.changes.deploy.compose import DeployConfiguration, compose
+from trivet.changes.deploy.source import PROJECT_DIRECTORY, save_project_files
 from trivet.errors import InputError
 from trivet.node.specs.registry import terms_of
 from trivet.release.build import Tree
@@ -39,7 +39,7 @@ def project(folder: Path, configuration: str, related: str = "search: 'solr:solr
     return check(folder)
 
 
-def composed(folder: Path, found: Project, *, enabled: bool = True) -> Composed:
+def composed(folder: Path, found: Project, *, enabled: bool = True) -> DeployConfiguration:
     assert found.errors == ()
     there = replace(environment(), terms=terms_of({"solr_enabled": enabled}))
     return compose(there, found, found.applications[0], release("shop"), folder, {})
@@ -63,8 +63,8 @@ def test_the_relationship_leads_to_its_core(tmp_path: Path, configuration: str, 
 
 def test_release_can_be_redeployed_without_the_repository(tmp_path: Path) -> None:
     found = project(tmp_path / "shop", TWO)
-    keep_project(Tree(tmp_path / "shop", None), found, replace(release("shop"), directory=tmp_path))
-    cores = composed(tmp_path / PROJECT, check(tmp_path / PROJECT)).cores
+    save_project_files(Tree(tmp_path / "shop", None), found, replace(release("shop"), directory=tmp_path))
+    cores = composed(tmp_path / PROJECT_DIRECTORY, check(tmp_path / PROJECT_DIRECTORY)).cores
     assert cores == composed(tmp_path / "shop", found).cores
     assert cores["solr"]["b"]["properties"] == {"schema": "de/schema.xml"}
 

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.environments import environment
-from trivet.changes.deploy.source import PROJECT, Source, keep_project, release_store
+from trivet.changes.deploy.source import PROJECT_DIRECTORY, Source, release_store, save_project_files
 from trivet.errors import InputError
 from trivet.paths import shop_directory
 from trivet.release.build import Release, Tree
@@ -34,8 +34,11 @@ def release(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Release:
 def test_release_uses_the_files_of_its_last_build(release: Release, tmp_path: Path) -> None:
     shop = Path(shutil.copytree(shop_directory(), tmp_path / "shop"))
     (shop / "php.ini").write_text("memory_limit = 1G\n")
-    keep_project(Tree(shop, None), check(shop), release)
-    kept = {str(path.relative_to(release.directory / PROJECT)) for path in (release.directory / PROJECT).rglob("*.*")}
+    save_project_files(Tree(shop, None), check(shop), release)
+    kept = {
+        str(path.relative_to(release.directory / PROJECT_DIRECTORY))
+        for path in (release.directory / PROJECT_DIRECTORY).rglob("*.*")
+    }
     assert {".magento.app.yaml", ".magento/services.yaml", ".trivet.yaml", "php.ini"} <= kept
     assert "README.md" not in kept
     shutil.rmtree(shop)
@@ -45,7 +48,7 @@ def test_release_uses_the_files_of_its_last_build(release: Release, tmp_path: Pa
         assert opened.application.name == "store" and opened.built == {"store": release}
         before = json.dumps(opened.project.to_dict())
         opened.keep(release)
-    keep_project(Tree(release.directory / PROJECT, None), opened.project, release)
+    save_project_files(Tree(release.directory / PROJECT_DIRECTORY, None), opened.project, release)
     with Source.built(release.name).opened(given, print) as again:
         assert json.dumps(again.project.to_dict()) == before
 

@@ -15,12 +15,12 @@ from typing import Any
 import pytest
 
 from trivet.errors import InputError
-from trivet.machines.doctor import Examination, refuse
-from trivet.machines.doctor.collect import relay_trouble
-from trivet.machines.doctor.examine import LOOK
+from trivet.machines.doctor import Examination, raise_on_blocking_problems
+from trivet.machines.doctor.collect import check_relay
+from trivet.machines.doctor.examine import COLLECT_SCRIPT
 from trivet.machines.doctor.facts import DiskSpace, Listener, Machine
-from trivet.machines.doctor.gateway import judged
-from trivet.machines.doctor.rules import RULES, Problem, Site, problems_of
+from trivet.machines.doctor.gateway import evaluate_results
+from trivet.machines.doctor.rules import RULES, Problem, Site, find_problems
 from trivet.model import Balancer, Environment, Node
 from trivet.node.specs.registry import terms_of
 
@@ -50,12 +50,12 @@ def machine(node: Node, **differs: Any) -> Machine:
 def found(environment: Environment = ENVIRONMENT, **differs: Any) -> list[Problem]:
     """Return the problems found when the overrides are applied to the second machine."""
     machines = {node.name: machine(node, **(differs if node.node_id == 2 else {})) for node in environment.nodes}
-    return problems_of(Site(environment, machines), RULES)
+    return find_problems(Site(environment, machines), RULES)
 
 
 def test_finds_no_problems_on_good_machines() -> None:
     assert found() == []
-    refuse(Examination("shop", ()), "shop")
+    raise_on_blocking_problems(Examination("shop", ()), "shop")
 
 
 @pytest.mark.parametrize(
@@ -87,7 +87,7 @@ def test_reports_blocking_problems_with_a_next_command(differs: dict[str, Any], 
     assert len(problems) == 1
     assert reason in problems[0].reason and problems[0].stops and problems[0].next_command
     with pytest.raises(InputError, match="nothing was changed") as raised:
-        refuse(Examination("shop", tuple(problems)), "shop")
+        raise_on_blocking_problems(Examination("shop", tuple(problems)), "shop")
     assert reason in raised.value.message
 
 
@@ -127,7 +127,7 @@ def test_reports_a_debian_mismatch_with_the_setting() -> None:
 def test_warnings_do_not_block(differs: dict[str, Any], reason: str, command: str) -> None:
     (problem,) = found(**differs)
     assert reason in problem.reason and command in problem.next_command and not problem.stops
-    refuse(Examination("shop", (problem,)), "shop")
+    raise_on_blocking_problems(Examination("shop", (problem,)), "shop")
 
 
 @pytest.mark.parametrize(
@@ -158,7 +158,7 @@ def test_does_not_report_expected_states(differs: dict[str, Any]) -> None:
 )
 def test_explains_an_unreachable_machine_from_the_ssh_error(said: str, reason: str) -> None:
     machines = {node.name: machine(node) for node in (NODES[0], NODES[2])}
-    (problem,) = problems_of(Site(ENVIRONMENT, machines, {"shop-2": said}), RULES)
+    (problem,) = find_problems(Site(ENVIRONMENT, machines, {"shop-2": said}), RULES)
     assert problem.node == "shop-2" and reason in problem.reason and problem.stops
 
 
@@ -166,7 +166,7 @@ def test_suggests_the_manual_login_command() -> None:
     way = {"ansible_user": "admin", "ansible_port": 2222, "ansible_ssh_common_args": "-J bastion"}
     own = replace(ENVIRONMENT, nodes=tuple(replace(node, variables={**VARIABLES, **way}) for node in NODES))
     machines = {node.name: machine(node) for node in (NODES[0], NODES[2])}
-    (problem,) = problems_of(Site(own, machines, {"shop-2": "Host key verification failed."}), RULES)
+    (problem,) = find_problems(Site(own, machines, {"shop-2": "Host key verification failed."}), RULES)
     assert problem.next_command.startswith("ssh -p 2222 -J bastion admin@10.0.0.12 true")
 
 
@@ -200,7 +200,7 @@ def test_reports_invalid_admin_networks(networks: object) -> None:
 def test_the_collector_returns_the_facts_that_the_rules_need() -> None:
     asked = {"free_addresses": [], "brick": "/proc/none", "node_file": "/none", "fetch": False}
     words = [sys.executable, "-I", "-S", "-", json.dumps(asked)]
-    ended = subprocess.run(words, input=LOOK.read_text(), capture_output=True, text=True, check=True)
+    ended = subprocess.run(words, input=COLLECT_SCRIPT.read_text(), capture_output=True, text=True, check=True)
     seen = Machine.of(json.loads(ended.stdout), 0.0, 4e9)
     assert seen.clock_ahead_seconds == 0.0 and seen.memory_mib > 0
     assert seen.brick_is_mounted and not seen.is_set_up
@@ -247,9 +247,9 @@ def test_checks_the_relay_greeting(greeting: bytes, trouble: str) -> None:
 
         thread = threading.Thread(target=greet)
         thread.start()
-        assert relay_trouble("127.0.0.1", port) == trouble
+        assert check_relay("127.0.0.1", port) == trouble
         thread.join()
-    assert "refused" in relay_trouble("127.0.0.1", port)
+    assert "refused" in check_relay("127.0.0.1", port)
 
 
 def test_allows_another_default_interface_behind_a_balancer() -> None:
@@ -275,5 +275,5 @@ def test_allows_another_default_interface_behind_a_balancer() -> None:
 def test_recommends_a_mode_only_if_the_clients_agree(
     there: str, here: str, mode: str | None, stops: list[bool]
 ) -> None:
-    fit = judged(Site(ENVIRONMENT), "10.0.0.21 on shop-2", {"shop-3": there, "this machine": here})
+    fit = evaluate_results(Site(ENVIRONMENT), "10.0.0.21 on shop-2", {"shop-3": there, "this machine": here})
     assert (fit.mode, [problem.stops for problem in fit.problems]) == (mode, stops)

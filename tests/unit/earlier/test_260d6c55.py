@@ -22,14 +22,14 @@ import pytest
 
 from tests.unit.earlier.fixtures import GENERATED_SECRET, NOW, OWNER, SECRET, data, is_whole, lines, opens
 from trivet.branches import certificate, release_cache
-from trivet.branches.grid_hosts import Members
+from trivet.branches.grid_hosts import GridHosts
 from trivet.branches.state import Registry
 from trivet.changes.deploy.compose import compose
 from trivet.changes.deploy.plan import DeployPlan, DeployProgress, DeployStep
 from trivet.changes.deploy.source import Source
 from trivet.changes.report.write import write_report
 from trivet.changes.rollout.progress import Progress
-from trivet.changes.scaling.record import Record
+from trivet.changes.scaling.record import WebNodeRecord
 from trivet.chaos import record, table
 from trivet.console_backend.audit import Audit
 from trivet.console_backend.credentials import Credentials
@@ -39,7 +39,7 @@ from trivet.machines.ansible.variables import variables_of
 from trivet.machines.lab.state import LabState
 from trivet.machines.providers.hetzner import folder as hetzner
 from trivet.machines.providers.hetzner.settings import Settings as HetznerSettings
-from trivet.model.grid import ALONE
+from trivet.model.grid import SINGLE_MACHINE
 from trivet.node.agent import heal, journal
 from trivet.node.agent.events import EventJournal
 from trivet.node.agent.lease import VoteFile
@@ -57,8 +57,8 @@ from trivet.node.services.backup import collect as backup_collect
 from trivet.node.services.backup import exchange, restore
 from trivet.node.services.backup import settings as backup_settings
 from trivet.node.services.backup import stored as catalogue
-from trivet.node.services.backup.shared_state import Notes
-from trivet.node.services.backup.store import Store as BackupStore
+from trivet.node.services.backup.repository import Repository as BackupStore
+from trivet.node.services.backup.shared_state import BackupState
 from trivet.node.services.cache import settings as cache_settings
 from trivet.node.services.database import ages
 from trivet.node.services.database import command as database
@@ -100,20 +100,20 @@ def test_inventory_of_own_machines(stored, caplog) -> None:
     assert environment.variables["base_mail_relay_password"] == SECRET
     assert environment.variables["trivet_secrets"]["backup_password"] == GENERATED_SECRET
     assert variables_of(environment) == {"env:PHONE": "0612345670", "env:KEY": SECRET}
-    assert [(item.name, item.progress) for item in Record(environment).hosts] == [("shop-web-1", "serving")]
+    assert [(item.name, item.progress) for item in WebNodeRecord(environment).hosts] == [("shop-web-1", "serving")]
     assert caplog.messages == []
 
 
 @opens("rented", "config")
 def test_inventory_of_hetzner(stored, monkeypatch) -> None:
     monkeypatch.setenv("HCLOUD_ENDPOINT", "http://127.0.0.1")
-    environment, folder = load_environment(str(stored / "rented")), hetzner.Folder(stored / "rented")
+    environment, folder = load_environment(str(stored / "rented")), hetzner.InventoryFiles(stored / "rented")
     settings = HetznerSettings.of(environment)
     assert (settings.id, settings.location, settings.server_type("6")) == ("t0123", "fsn1", "ccx13")
     assert environment.variables["trivet_balancer_networks"] == ["10.0.0.5/32"]
     assert (environment.variables["ansible_host"], environment.nodes[0].address) == ("203.0.113.11", "10.0.0.11")
     assert folder.token() == "-".join([SECRET] * 3)
-    assert folder.knows_host("203.0.113.11") and folder.has_node("rented-1")
+    assert folder.has_host_key("203.0.113.11") and folder.has_node("rented-1")
     key = Path(environment.variables["ansible_ssh_private_key_file"])
     assert key.is_file() and hetzner.public_key(key).startswith("ssh-ed25519 ")
 
@@ -137,7 +137,7 @@ def test_lab(stored) -> None:
 @opens("labs/old/chaos.json", "labs/old/scenarios.json")
 def test_chaos_records(stored) -> None:
     lab = stored / "labs/old"
-    assert record.Record(lab).found() == ("kill-nginx", record.Targets(("old-1",), ("old-2",)))
+    assert record.FaultRecord(lab).load() == ("kill-nginx", record.Targets(("old-1",), ("old-2",)))
     rows = [row.to_dict() for row in table.read_rows(lab / "scenarios.json")]
     assert is_whole({"lab": "old", "rows": rows}, lab / "scenarios.json")
 
@@ -200,7 +200,7 @@ def test_grid_settings(stored) -> None:
 def test_branch_environments(stored) -> None:
     (path,) = stored.glob("grid/environments/*")
     assert is_whole(Registry(path.parent).get("shop", "main"), path)
-    assert Members(ALONE, stored / "grid").evacuated() == ["shop-grid-2"]
+    assert GridHosts(SINGLE_MACHINE, stored / "grid").evacuated() == ["shop-grid-2"]
 
 
 @opens("grid/credentials")
@@ -218,7 +218,7 @@ def test_audit_and_activities(stored) -> None:
     assert (line["by"], line["token"], line["what"]) == ("anna", "ci", "backup")
     folder = stored / "grid/activities"
     assert is_whole(activity.find(folder, line["activity"]), folder / f"{line['activity']}.json")
-    assert activity.log_of(folder, line["activity"]) == "The backup is complete.\n"
+    assert activity.read_log(folder, line["activity"]) == "The backup is complete.\n"
 
 
 @opens("node/acme.json", "node/state/acme.json", "volume/.trivet/acme.json", "grid/router")
@@ -229,7 +229,7 @@ def test_certificates_are_not_ordered_again(stored, monkeypatch) -> None:
         assert is_whole(renew.renew(path, lego.Order.load(), retry=True), path)
     monkeypatch.setattr(acme_collect, "STATE_FILE", Stub(default=stored / "node/state/acme.json"))
     assert acme_collect.collect(None, None).looked == NOW
-    monkeypatch.setattr(certificate, "ACCOUNT", stored / "grid/router/account.key")
+    monkeypatch.setattr(certificate, "ACCOUNT_KEY_FILE", stored / "grid/router/account.key")
     assert SECRET in certificate._account_key()
 
 
@@ -238,13 +238,13 @@ def test_release(stored) -> None:
     store = Store(stored / "grid/releases")
     release = store.get(store.newest("shop-000000000000"))
     assert is_whole(release.manifest, release.directory / "release.json") and release.application == "shop"
-    assert "app/pub/static" in release_cache._folders_of(release)
-    parts = json.loads(sbom.for_other(release.parts.read_text(), "shop-111111111111", "1" * 40))
+    assert "app/pub/static" in release_cache._mount_points_of(release)
+    parts = json.loads(sbom.copy_for_release(release.parts.read_text(), "shop-111111111111", "1" * 40))
     assert parts["metadata"]["component"]["name"] == "shop-111111111111" and len(parts["components"]) == 2
     sources = data(release.directory / "sources.json")
     ((template, entry),) = sources["verbatim"].items()
     edited = verbatim.Sources(sources["rest"], {template: "100644 " + "0" * 40})
-    assert verbatim.base_for(edited, store) == (release, {template: entry.split()[1]})
+    assert verbatim.find_base_release(edited, store) == (release, {template: entry.split()[1]})
 
 
 @opens(*INSTANCE, "shop", "config", "grid/releases")
@@ -270,13 +270,13 @@ def test_release_archive_unpacks_and_fits_the_setup_row(stored, tmp_path, monkey
     assert releases.unpack(volume, served.release, served.archive_sha256)
     flag, value = re.findall("'(.*?)'", (stored / "database/trivet_setup.sql").read_text())
     shop = Stub(table=str, ask=lambda query: f"{value}\n" if f"'{flag}'" in query else "")
-    assert stamp.fits(Stub(code=tmp_path / "code" / served.release / "app"), shop)
+    assert stamp.matches(Stub(code=tmp_path / "code" / served.release / "app"), shop)
 
 
 @opens(*INSTANCE, "volume/.trivet/generated")
 def test_generated_files(stored, tmp_path, monkeypatch) -> None:
     volume = releases.Store(node(stored))
-    monkeypatch.setattr(generated, "folder_of", lambda instance: tmp_path)
+    monkeypatch.setattr(generated, "directory_of", lambda instance: tmp_path)
     monkeypatch.setattr(generated, "mounts_of", lambda instance: [Stub(source=str(tmp_path / "static"))])
     monkeypatch.setattr(generated, "_empty", lambda instance: None)
     monkeypatch.setattr(
@@ -290,9 +290,9 @@ def test_generated_files(stored, tmp_path, monkeypatch) -> None:
 def test_static_content_sources_and_schema_additions(stored, monkeypatch) -> None:
     folder = stored / "node/instance"
     assert (folder / generated.COMPLETE).exists()
-    monkeypatch.setattr(generated, "folder_of", lambda instance: folder)
-    assert is_whole(static._noted(None), folder / ".made-of")
-    shop, statements = forecast._due(Stub(directory=folder, name="shop"))
+    monkeypatch.setattr(generated, "directory_of", lambda instance: folder)
+    assert is_whole(static._read_sources(None), folder / ".made-of")
+    shop, statements = forecast._read_plan(Stub(directory=folder, name="shop"))
     assert is_whole({"database": shop, "statements": statements}, folder / "additions.json")
 
 
@@ -303,13 +303,13 @@ def test_changes_of_a_deploy_hook_are_undone(stored, tmp_path, monkeypatch) -> N
     for name in ("changed.txt", "new.txt", "private/kept.txt"):
         (mount / name).write_text("after\n")
     monkeypatch.setattr("os.chown", MagicMock())
-    monkeypatch.setattr(mount_overlay, "VIEWS", stored / "node/views")
+    monkeypatch.setattr(mount_overlay, "OVERLAYS", stored / "node/views")
     monkeypatch.setattr(mount_overlay, "_mount", MagicMock())
     monkeypatch.setattr(mount_overlay, "_merge", merge := MagicMock())
     instance = Stub(name="shop", mounts=[Mount(str(mount), "/app/var", shared=True)])
-    mount_overlay.take(instance, volume)
-    assert merge.return_value.take.call_args.args[0].since == NOW
-    mount_overlay.give_back(instance, volume)
+    mount_overlay.publish(instance, volume)
+    assert merge.return_value.apply.call_args.args[0].since == NOW
+    mount_overlay.revert(instance, volume)
     restored = {path.name: path.read_text() for path in mount.rglob("*.txt")}
     assert restored == {"changed.txt": "before\n", "kept.txt": "before\n"}
     assert (mount / "private").stat().st_mode & 0o777 == 0o755
@@ -323,7 +323,7 @@ def test_journals(stored, tmp_path, monkeypatch) -> None:
         lines(stored / "node/journals/deploy.jsonl"),
         lines(stored / "node/journals/resize.jsonl"),
     )
-    assert journal.summary("resize", resize)["state"] == "halted" and journal._who_stops("resize") == OWNER
+    assert journal.summary("resize", resize)["state"] == "halted" and journal._stop_requester("resize") == OWNER
     assert Progress.of(resize).touched == ("node-2", "node-3")
     plan = DeployPlan.from_dict(deploy[0]["plan"])
     assert plan.instance == "shop-0123456789ab-01234567"
@@ -343,7 +343,7 @@ def test_lease_flags_and_events(stored) -> None:
     assert lease.release(OWNER) and lease.vote()["owner"] == "shop-2"
     assert FlagFiles(stored / "node/drain").get("web") == Flag(OWNER, NOW, NOW + 60)
     assert list(EventJournal(stored / "node/events").read()) == lines(stored / "node/events/events.jsonl")
-    (pending,) = host.pending({"restart": stored / "node/pending-restart"})
+    (pending,) = host.read_pending_markers({"restart": stored / "node/pending-restart"})
     assert (pending.service, pending.since, pending.reason) == ("database", NOW, "changed: /etc/mysql/trivet.cnf")
 
 
@@ -363,12 +363,12 @@ def test_cron_state(stored) -> None:
 @opens("node/run")
 def test_state_that_outlasts_an_update_of_the_agent(stored, monkeypatch) -> None:
     run = stored / "node/run"
-    assert is_whole(heal.load_memory(run / "heal-memory.json"), run / "heal-memory.json")
-    release = gateway.handover_flags(run / "handover.json")["releases"]["192.0.2.21"]
+    assert is_whole(heal.load_incidents(run / "heal-memory.json"), run / "heal-memory.json")
+    release = gateway.read_switchover_flags(run / "handover.json")["releases"]["192.0.2.21"]
     assert (release.owner, release.expires) == (OWNER, NOW + 60)
     monkeypatch.setattr(ages, "CLIENTS_FILE", run / "database-clients.json")
     monkeypatch.setattr(ages, "time", Stub(monotonic=lambda: 200.0))
-    assert ages.ages([Stub(number=7, host="192.0.2.11:40000", seconds=0)]) == [130]
+    assert ages.connection_ages([Stub(number=7, host="192.0.2.11:40000", seconds=0)]) == [130]
     monkeypatch.setattr(database, "POSITION_FILE", run / "galera-position.json")
     monkeypatch.setattr(database, "fingerprint", lambda directory: [[1, 2]])
     assert database.recovered_position() == ("0c7d7e2a-fffb-11f1-94f0-02d79653cb84", 26)
@@ -388,34 +388,34 @@ def test_backup_store(stored, monkeypatch) -> None:
 
     store = BackupStore(backup_settings.load(stored / "node/backup.json"))
     monkeypatch.setattr(store, "run", restic)
-    monkeypatch.setattr(catalogue, "KNOWN", known := stored / "node/backup/known")
-    backup = catalogue.found(store, "launch")
+    monkeypatch.setattr(catalogue, "CACHE_DIRECTORY", known := stored / "node/backup/known")
+    backup = catalogue.find_backup(store, "launch")
     assert is_whole(replace(backup, manifest="", proof=None), known / f"{backup.manifest}.json")
     assert is_whole(backup.proof, known / f"{store.snapshots(part='proof')[0].id}.json") and backup.proven
-    assert [item.tags["node"] for item in restore._snapshots_for(None, store, backup, NOW)] == ["shop-1"]
+    assert [item.tags["node"] for item in restore._log_snapshots(None, store, backup, NOW)] == ["shop-1"]
 
 
 @opens("node/node.json", "node/backup.json", "volume/.trivet/backup")
 def test_backup_notes(stored, monkeypatch) -> None:
     monkeypatch.setattr(backup_collect, "load", lambda: backup_settings.load(stored / "node/backup.json"))
     monkeypatch.setattr(backup_collect, "flags", dict)
-    facts, notes = backup_collect.collect(node(stored), Deadline(60)), Notes(node(stored))
+    facts, notes = backup_collect.collect(node(stored), Deadline(60)), BackupState(node(stored))
     assert (facts.last, facts.proven, facts.unproven) == (BACKUP, BACKUP, BACKUP)
     assert (facts.unreplicated, facts.proof_seconds, facts.problems) == (("main.log",), 12.5, ("a table differs",))
     assert (facts.failure, facts.log_at, facts.running_on) == ("the store is full", NOW, "shop-1")
-    assert notes.gap() and notes.waits() and notes.doing("backup") == "shop-1"
+    assert notes.has_log_gap() and notes.is_retry_delayed() and notes.lock_holder("backup") == "shop-1"
 
 
 @opens("node/backup/definitions.sql")
 def test_definitions_of_a_restored_database(stored, monkeypatch) -> None:
-    monkeypatch.setattr(exchange, "copied", MagicMock())
-    monkeypatch.setattr(exchange, "live", lambda query: "")
-    assert exchange._make_defined("main", stored / "node/backup/definitions.sql") == ["procedure tidy"]
+    monkeypatch.setattr(exchange, "load_dump", MagicMock())
+    monkeypatch.setattr(exchange, "query_live", lambda query: "")
+    assert exchange._create_definitions("main", stored / "node/backup/definitions.sql") == ["procedure tidy"]
 
 
 @opens("node/details.sqlite")
 def test_metrics_details(stored) -> None:
-    with details.opened(stored / "node/details.sqlite") as rows:
+    with details.open_details(stored / "node/details.sqlite") as rows:
         (request,), (statement,), (error,) = rows.requests("catalog", 0), rows.statements(0, NOW), rows.errors(0)
         assert rows.profile("route", "catalog", 0) == {"requests": 1, "stacks": {"main;render": 30}}
     assert (request["id"], request["path"], request["seconds"]) == ("0123abcd", "/shoes", 2.0)
@@ -427,10 +427,12 @@ def test_metrics_details(stored) -> None:
 def test_recorder_continues_the_stored_series(stored, monkeypatch) -> None:
     proxies = [{"pxname": "public", "svname": "FRONTEND"}, {"pxname": "web", "svname": "shop-1", "status": "UP"}]
     redis = MagicMock()
-    redis.return_value.__enter__.return_value.text.return_value = "".join(f"{name}:1\n" for name in readings.REDIS)
+    redis.return_value.__enter__.return_value.text.return_value = "".join(
+        f"{name}:1\n" for name in readings.REDIS_METRICS
+    )
     monkeypatch.setattr(readings, "RedisClient", redis)
     monkeypatch.setattr(readings, "_stat", lambda which: [defaultdict(lambda: "1", row) for row in proxies])
-    monkeypatch.setattr(readings, "ask", lambda *_: "".join(f"{name}\t1\n" for name in readings.DATABASE))
+    monkeypatch.setattr(readings, "run_sql", lambda *_: "".join(f"{name}\t1\n" for name in readings.DATABASE_METRICS))
     monkeypatch.setattr(readings, "disks", lambda folders: {"/": Stub(free_mib=1, free_percent=1)})
     monkeypatch.setattr(readings, "LEASE_FILE", stored / "no-lease")
     routes = Routes()
@@ -445,8 +447,11 @@ def test_recorder_continues_the_stored_series(stored, monkeypatch) -> None:
 @opens("volume/solr", "volume/solr-turns")
 def test_solr(stored, monkeypatch) -> None:
     monkeypatch.setattr(cores, "status", lambda url: (["main"], {}))
-    monkeypatch.setattr(cores, "ask", lambda *_, **__: pytest.fail("the unchanged core was configured again"))
+    monkeypatch.setattr(cores, "request", lambda *_, **__: pytest.fail("the unchanged core was configured again"))
     core = {"files": {"schema.xml": "PHNjaGVtYS8+"}, "properties": {"schema": "schema.xml"}}
     assert cores.configure(stored / "volume/solr", "", Path(), {"main": core}) == []
-    monkeypatch.setattr(leader_lock, "Turn", lambda folder, number, name: number)
-    assert [leader_lock.Queue(stored / "volume/solr-turns", name).take() for name in ("shop-2", "shop-1")] == [None, 2]
+    monkeypatch.setattr(leader_lock, "LeaderLock", lambda folder, number, name: number)
+    assert [leader_lock.LockCandidate(stored / "volume/solr-turns", name).take() for name in ("shop-2", "shop-1")] == [
+        None,
+        2,
+    ]

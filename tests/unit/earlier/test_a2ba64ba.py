@@ -11,7 +11,7 @@ from types import SimpleNamespace as Stub
 import pytest
 
 from tests.unit.earlier.fixtures import NOW, OWNER, SECRET, STORED, is_whole, opens
-from trivet.changes.deploy.source import beside_of
+from trivet.changes.deploy.source import companion_releases
 from trivet.changes.load import previous
 from trivet.machines.ansible import load_environment
 from trivet.node.health.external import Deadline
@@ -58,8 +58,8 @@ def test_record_of_a_previous_database(stored) -> None:
     ).groups()
     document = text.replace("''", "'")
     server = Stub(rows=lambda column, source: {("document", table): [[document]]}[column, source])
-    record = previous.Previous(previous.name_of("main"), ("sales_order",), json.loads(document)["replaced_at"], 0)
-    read = previous._document(server, record)
+    record = previous.Previous(previous.previous_name("main"), ("sales_order",), json.loads(document)["replaced_at"], 0)
+    read = previous._read_record(server, record)
     assert (read["incoming"], read["definitions"]) == (["sales_order", "note"], "CREATE VIEW paid AS SELECT 'yes';")
 
 
@@ -91,4 +91,4 @@ def test_files_of_the_built_in_recipe(stored) -> None:
     assert project.errors == () and project.generated == {}
     assert "trivet-magento deploy" in project.applications[0].hooks["deploy"]
     assert project.routes and project.services
-    assert beside_of(stored / "release/project") == []
+    assert companion_releases(stored / "release/project") == []

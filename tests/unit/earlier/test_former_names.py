@@ -14,9 +14,9 @@ import yaml
 
 from trivet import errors
 from trivet.changes.run.events import RunStarted, StepStarted
-from trivet.chaos.scenarios import chosen
+from trivet.chaos.scenarios import select_scenarios
 from trivet.machines.ansible import load_environment, names, sources
-from trivet.machines.ansible.settings import ansible_environment, program
+from trivet.machines.ansible.settings import ansible_environment, ansible_executable
 from trivet.node.agent import commands
 from trivet.node.specs import deprecated
 from trivet.node.specs.files import MOUNT
@@ -53,7 +53,7 @@ def test_the_table_has_every_variable_that_roles_have_lost() -> None:
     assert lost <= deprecated.VARIABLES
     assert not today & deprecated.VARIABLES
     successors = {name.partition(".")[0] for name in (deprecated.RENAMED | deprecated.MERGED).values()}
-    assert successors <= today | names.TOPOLOGY
+    assert successors <= today | names.TOPOLOGY_VARIABLES
 
 
 def test_an_inventory_keeps_its_values(inventory: Path, caplog: pytest.LogCaptureFixture) -> None:
@@ -72,7 +72,7 @@ def test_every_former_name_is_told_and_none_is_refused_as_a_slip(
 ) -> None:
     given = sorted(deprecated.VARIABLES)
     (tmp_path / file).write_text("\n".join([head, *map(row.format, given)]))
-    sources.check(tmp_path, given)
+    sources.check_sources(tmp_path, given)
     told = [f"warning: {tmp_path / file}, line {line}: {deprecated.fate(name)}" for line, name in enumerate(given, 2)]
     assert caplog.messages == told
 
@@ -85,7 +85,7 @@ def test_the_operators_own_vars_plugins_stay(monkeypatch: pytest.MonkeyPatch) ->
 def test_a_play_has_its_roles_and_values(inventory: Path, tmp_path: Path) -> None:
     (tmp_path / "play.yml").write_text(PLAY)
     said = subprocess.run(
-        [program("ansible-playbook"), "--connection", "local", "-i", inventory, tmp_path / "play.yml"],
+        [ansible_executable("ansible-playbook"), "--connection", "local", "-i", inventory, tmp_path / "play.yml"],
         env=os.environ | ansible_environment(),
         stdin=subprocess.DEVNULL,
         capture_output=True,
@@ -122,10 +122,10 @@ def test_errors_are_caught_by_their_former_names() -> None:
 @pytest.mark.parametrize(("word", "command"), [("galera", "database"), ("gluster", "files")])
 def test_the_agent_takes_former_commands(word: str, command: str, capsys: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(SystemExit, match="0"):
-        commands.answer([word, "--help"])
+        commands.dispatch([word, "--help"])
     assert f"trivet-agent {command}" in capsys.readouterr().out
     assert commands.build_parser("session").parse_args(["session", word]).load == [command]
 
 
 def test_the_failure_suite_takes_a_former_scenario() -> None:
-    assert [item.name for item in chosen(["glusterfs-split-brain"])] == ["files-split-brain"]
+    assert [item.name for item in select_scenarios(["glusterfs-split-brain"])] == ["files-split-brain"]

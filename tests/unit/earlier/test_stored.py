@@ -17,19 +17,19 @@ import pytest
 
 from tests.unit.earlier.fixtures import data, has, lines
 from tests.unit.rollout.simulation import Handle, World
-from trivet.branches.grid_hosts import Members
+from trivet.branches.grid_hosts import GridHosts
 from trivet.branches.state import Registry
 from trivet.changes.rollout.progress import Progress
 from trivet.changes.run.directories import environment_directory, journal_ids
 from trivet.changes.run.journal import Journal
-from trivet.changes.run.report import write_report_of
-from trivet.changes.scaling.record import Record
+from trivet.changes.run.report import write_journal_report
+from trivet.changes.scaling.record import WebNodeRecord
 from trivet.chaos import record, table
 from trivet.errors import ChangeHalted, TrivetError
 from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.variables import variables_of
 from trivet.machines.lab.state import LabState
-from trivet.model.grid import ALONE
+from trivet.model.grid import SINGLE_MACHINE
 from trivet.node.agent import heal, journal
 from trivet.node.agent.events import EventJournal
 from trivet.node.agent.lease import VoteFile
@@ -39,11 +39,11 @@ from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import releases
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.backup import settings
-from trivet.node.services.backup.catalogue import backup_of, proof_of
-from trivet.node.services.backup.shared_state import Notes
+from trivet.node.services.backup.catalogue import parse_manifest, parse_verification
+from trivet.node.services.backup.shared_state import BackupState
 from trivet.paths import collection_root
 from trivet.push.activity import activities
-from trivet.push.settings import CONVERGE, read_settings
+from trivet.push.settings import CONVERGE_HINT, read_settings
 from trivet.release.build.store import Store
 
 STORED = Path(__file__).parents[2] / "stored" / "0ffdd6b"
@@ -60,14 +60,14 @@ WHOLE: dict[str, Callable[[Path], Any]] = {
     RELEASE: lambda path: Store(path.parents[1])._read(path.parent.name).manifest,
     "environments/*.json": lambda path: Registry(path.parent).get("shop", "main"),
     "lab/.trivet/instances/*.json": lambda path: Instance.from_dict(data(path)),
-    "lab/.trivet/backup/last.json": lambda path: Notes(node_with(path.parents[2])).read("last"),
-    "lab/manifest.json": lambda path: backup_of(data(path)),
+    "lab/.trivet/backup/last.json": lambda path: BackupState(node_with(path.parents[2])).read("last"),
+    "lab/manifest.json": lambda path: parse_manifest(data(path)),
     "lab/backup.json": settings.load,
-    "proof.json": lambda path: proof_of(data(path)),
+    "proof.json": lambda path: parse_verification(data(path)),
     "failures.json": lambda path: {"lab": "lab", "rows": [row.to_dict() for row in table.read_rows(path)]},
     "lease.json": lambda path: VoteFile(path).vote(),
     "drain/web": lambda path: FlagFiles(path.parent).read("web"),
-    "members/evacuated.json": lambda path: Members(ALONE, path.parents[1]).evacuated(),
+    "members/evacuated.json": lambda path: GridHosts(SINGLE_MACHINE, path.parents[1]).evacuated(),
 }
 """Readers that give all that a file has, by its own keys."""
 MEANT: dict[str, Callable[[Path], bool]] = {
@@ -80,7 +80,7 @@ MEANT: dict[str, Callable[[Path], bool]] = {
     "lab/converge.jsonl": lambda path: journal.summary("", journal.read(path))["state"] == "done",
     "lab/deploy.jsonl": lambda path: journal.summary("", journal.read(path))["change"]["kind"] == "deploy",
     "resize.jsonl": lambda path: Progress.of(journal.read(path)).touched == ("node-2", "node-3"),
-    "chaos.json": lambda path: record.Record(path.parent).found() is not None,
+    "chaos.json": lambda path: record.FaultRecord(path.parent).load() is not None,
 }
 """Whether each of the others means what it meant."""
 READERS = WHOLE | MEANT
@@ -125,7 +125,7 @@ def test_a_later_format_is_no_damage(stored: Path, kind: str) -> None:
     with pytest.raises((TrivetError, AgentError, ValueError), match=LATER) as raised:
         READERS[kind](path)
     assert "damaged" not in str(raised.value)
-    assert getattr(raised.value, "next_command", None) in (None, CONVERGE)
+    assert getattr(raised.value, "next_command", None) in (None, CONVERGE_HINT)
 
 
 def test_a_later_activity_is_listed_as_such(stored: Path) -> None:
@@ -168,14 +168,14 @@ def test_a_later_journal_is_listed_and_not_gone_on_with(stored: Path) -> None:
     kept(path, "journals")
     assert "a later Trivet" in journal.summary("resize", journal.read(path))["error"]
     with pytest.raises(ChangeHalted, match=LATER):
-        Journal.reopened("shop", "resize", Handle(World()))
+        Journal.reopen("shop", "resize", Handle(World()))
 
 
 @pytest.mark.parametrize(("file", "folder"), [("resize.jsonl", "rotations"), ("lab/deploy.jsonl", "journals")])
 def test_a_journal_makes_a_report_also_from_its_former_folder(stored: Path, file: str, folder: str) -> None:
     kept(stored / file, folder)
     (name,) = journal_ids("shop")
-    assert write_report_of("shop", name).html.is_file()
+    assert write_journal_report("shop", name).html.is_file()
 
 
 def test_a_lab_that_names_no_debian_has_the_only_one_of_its_time(stored: Path) -> None:
@@ -188,7 +188,7 @@ def test_an_inventory_opens_without_a_word(monkeypatch: pytest.MonkeyPatch, capl
     monkeypatch.setenv("TRIVET_VAULT_PASSWORD_FILE", str(STORED / "vault-password"))
     environment = load_environment(str(STORED / "inventory"))
     assert variables_of(environment) == {"env:PHONE": "0612345670", "env:KEY": "not-a-secret"}
-    assert [host.name for host in Record(environment).hosts] == [environment.web_nodes[0].name] == ["shop-web-1"]
+    assert [host.name for host in WebNodeRecord(environment).hosts] == [environment.web_nodes[0].name] == ["shop-web-1"]
     assert caplog.messages == []
 
 

@@ -6,7 +6,7 @@ from __future__ import annotations
 from dataclasses import is_dataclass, replace
 from typing import Any
 
-from trivet.node.health.desired_state import DesiredState, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, ExpectedNode
 from trivet.node.health.facts import Disk, HostFacts, IdentityFacts, NodeFacts, Unreachable, by_name
 from trivet.node.services.application.facts import ApplicationFacts
 from trivet.node.services.database.facts import DatabaseFacts
@@ -16,9 +16,9 @@ from trivet.node.services.proxy.facts import ProxiesFacts, ProxyServer
 from trivet.node.services.redis.facts import RedisFacts, RedisInstance, RedisReplica, SentinelView
 from trivet.node.services.search.facts import SearchFacts
 from trivet.node.services.web.facts import Page, WebFacts
-from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.redis import INSTANCES
-from trivet.node.specs.registry import lasting, settings_of
+from trivet.node.specs.registry import immutable_settings, settings_of
+from trivet.node.specs.service_spec import SettingValues
 from trivet.node.status.facts import KINDS
 
 Facts = dict[str, NodeFacts | Unreachable]
@@ -35,7 +35,7 @@ def gateway(number: int) -> str:
 
 
 def expectation(count: int = 3, **changes: Any) -> DesiredState:
-    nodes = tuple(NodeExpectation(f"node-{n}", address(n)) for n in range(1, count + 1))
+    nodes = tuple(ExpectedNode(f"node-{n}", address(n)) for n in range(1, count + 1))
     gateways = tuple(gateway(n) for n in range(1, count + 1))
     return replace(DesiredState("test", nodes, gateways), **changes)
 
@@ -104,7 +104,7 @@ def _node(number: int, count: int) -> NodeFacts:
             node_id=number,
             address=address(number),
             gateways=tuple(gateway(n) for n in range(1, count + 1)),
-            settings=lasting(settings_of(SettingValues())),
+            settings=immutable_settings(settings_of(SettingValues())),
         ),
     )
 

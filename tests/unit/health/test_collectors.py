@@ -21,13 +21,22 @@ import pytest
 from trivet.node.health import external, parallel
 from trivet.node.health.config import (
     FIREWALL_TABLE,
-    HANDOVER_TABLE,
     SEARCH_ALLOCATION,
     SEARCH_ALLOCATION_FLAG,
+    SWITCHOVER_TABLE,
     Member,
     NodeConfig,
 )
-from trivet.node.health.external import Deadline, Late, NoAnswer, NotRunning, Output, http_get, run, unix_dialogue
+from trivet.node.health.external import (
+    Deadline,
+    NoAnswer,
+    NotRunning,
+    Output,
+    QueryTimeout,
+    http_get,
+    run,
+    unix_request,
+)
 from trivet.node.health.facts import Disk, Pending
 from trivet.node.health.http import Response
 from trivet.node.services.database import collect as database
@@ -165,7 +174,7 @@ def test_the_sticky_writer_is_read(answer: str, writer: str | None) -> None:
 
 def test_a_unix_socket_without_listener_is_not_running(tmp_path: Path, deadline: Deadline) -> None:
     with pytest.raises(NotRunning):
-        unix_dialogue(tmp_path / "admin.sock", "show info\n", deadline)
+        unix_request(tmp_path / "admin.sock", "show info\n", deadline)
 
 
 def test_info_of_haproxy_is_read() -> None:
@@ -224,7 +233,7 @@ def test_healer_unit_is_expected_only_if_healing_is_enabled(said: dict[str, bool
 
 def test_addresses_on_an_interface_are_read() -> None:
     listing = '[{"ifname":"eth0","addr_info":[{"family":"inet","local":"10.0.0.11"},{"local":"10.0.0.101"}]},{}]'
-    assert gateway.addresses_of(listing) == {"10.0.0.11", "10.0.0.101"}
+    assert gateway.parse_addresses(listing) == {"10.0.0.11", "10.0.0.101"}
 
 
 @pytest.mark.parametrize(
@@ -241,7 +250,7 @@ def test_detects_each_nftables_table(
 ) -> None:
     monkeypatch.setattr(gateway, "run", lambda *_unused: Output(0, listed, ""))
     tables = gateway.nftables_tables(deadline)
-    assert (FIREWALL_TABLE in tables, HANDOVER_TABLE in tables) == (firewall, handover)
+    assert (FIREWALL_TABLE in tables, SWITCHOVER_TABLE in tables) == (firewall, handover)
 
 
 def test_running_php_fpm_unit_takes_precedence() -> None:
@@ -254,23 +263,23 @@ def test_failed_page_request_is_recorded_in_the_facts(
     service: Callable[[Callable[[socket.socket], None]], int],
 ) -> None:
     port = service(lambda connection: connection.sendall(b"HTTP/1.1 503 Sorry\r\nContent-Length: 0\r\n\r\n"))
-    assert web.measured(lambda: http_get("127.0.0.1", port, "/", Deadline(1))).status == 503
+    assert web.time_request(lambda: http_get("127.0.0.1", port, "/", Deadline(1))).status == 503
     closed = free_port()
-    page = web.measured(lambda: http_get("127.0.0.1", closed, "/", Deadline(1)))
+    page = web.time_request(lambda: http_get("127.0.0.1", closed, "/", Deadline(1)))
     assert page.status == 0 and page.error is not None and "refuses" in page.error and not page.late
     busy = service(lambda _connection: time.sleep(1))
-    assert web.measured(lambda: http_get("127.0.0.1", busy, "/", Deadline(0.1))).late
+    assert web.time_request(lambda: http_get("127.0.0.1", busy, "/", Deadline(0.1))).late
 
 
 def test_slow_front_page_does_not_lose_other_facts(monkeypatch: pytest.MonkeyPatch) -> None:
     def slow(_config: object, deadline: Deadline) -> Response:
         time.sleep(deadline.left() + 0.01)
-        raise Late("timed out")
+        raise QueryTimeout("timed out")
 
     monkeypatch.setattr(collect, "TOTAL_SECONDS", 0.3)
     monkeypatch.setattr(collect, "ASSEMBLY_SECONDS", 10)
     monkeypatch.setattr(web, "collect_own", lambda *_given: web.WebFacts(direct=web.Page(status=200)))
-    monkeypatch.setattr(web, "_proxied", slow)
+    monkeypatch.setattr(web, "_request_proxied", slow)
     facts = collect.collect_node(NODE_JSON, {"test: web": (web.collect, web.WebFacts)})["test: web"]
     assert (facts["error"], facts["direct"]["status"], facts["proxied"]["late"]) == (None, 200, True)
 
@@ -296,7 +305,7 @@ def test_values_of_mariadb_become_facts() -> None:
         "auto_increment_increment\t3\nversion\t10.11.19-MariaDB-0+deb12u1\n"
     )
     saved = {"uuid": "u", "seqno": "-1", "safe_to_bootstrap": "0"}
-    facts = database.facts_of(database.parse_values(text), saved, "active", None)
+    facts = database.build_facts(database.parse_values(text), saved, "active", None)
     assert (facts.wsrep, facts.cluster_status, facts.state, facts.size) == (True, "Primary", "Synced", 3)
     assert (facts.ready, facts.connected, facts.flow_control, facts.threads_running) == (True, True, False, 2)
     assert (facts.auto_increment_step, facts.saved_seqno, facts.safe_to_bootstrap) == (3, -1, False)
@@ -305,8 +314,8 @@ def test_values_of_mariadb_become_facts() -> None:
 def test_the_saved_state_is_read(tmp_path: Path) -> None:
     path = tmp_path / "grastate.dat"
     path.write_text("# GALERA saved state\nversion: 2.1\nuuid:    2188a386\nseqno:   -1\nsafe_to_bootstrap: 1\n")
-    assert database.saved_state(path)["safe_to_bootstrap"] == "1"
-    assert database.saved_state(tmp_path / "none") == {}
+    assert database.read_grastate(path)["safe_to_bootstrap"] == "1"
+    assert database.read_grastate(tmp_path / "none") == {}
 
 
 def test_a_running_state_transfer_is_found(tmp_path: Path) -> None:
@@ -317,9 +326,9 @@ def test_a_running_state_transfer_is_found(tmp_path: Path) -> None:
     }.items():
         (tmp_path / pid).mkdir()
         (tmp_path / pid / "cmdline").write_text(command)
-    assert database.state_transfer(tmp_path) == "wsrep_sst_mariabackup"
+    assert database.running_state_transfer(tmp_path) == "wsrep_sst_mariabackup"
     (tmp_path / "13" / "cmdline").unlink()
-    assert database.state_transfer(tmp_path) is None
+    assert database.running_state_transfer(tmp_path) is None
 
 
 # --- Redis
@@ -365,7 +374,7 @@ def test_queries_redis_with_its_protocol(
     port = service(speaking_redis({"AUTH": b"+OK\r\n", "INFO": bulk(info), "SENTINEL": listing, "GET": b"$-1\r\n"}))
     with redis.RedisClient("127.0.0.1", port, "secret", deadline) as client:
         assert redis.parse_instance(client.text("INFO")).role == "master"
-        assert redis.pairs_of(client.ask("SENTINEL", "MASTER", "cache")) == {"ip": "10.0.0.1", "port": "6390"}
+        assert redis.parse_pairs(client.ask("SENTINEL", "MASTER", "cache")) == {"ip": "10.0.0.1", "port": "6390"}
         assert client.ask("GET", "x") is None
 
 
@@ -375,7 +384,7 @@ def test_queries_a_sentinel_without_a_password(
     refusal = b"-ERR AUTH <password> called without any password configured for the default user.\r\n"
     port = service(speaking_redis({"AUTH": refusal, "SENTINEL": b"-NOQUORUM 1 usable Sentinels.\r\n"}))
     with redis.RedisClient("127.0.0.1", port, "secret", deadline) as client:
-        assert redis.quorum_answer(client, "cache") == "NOQUORUM 1 usable Sentinels."
+        assert redis.check_quorum(client, "cache") == "NOQUORUM 1 usable Sentinels."
 
 
 def test_wrong_password_raises_no_answer(
@@ -423,8 +432,8 @@ def test_peers_and_healing_of_gluster_are_read() -> None:
 def test_the_volume_is_read_from_the_store_of_glusterd(tmp_path: Path) -> None:
     store = tmp_path / "info"
     store.write_text("type=2\ncount=3\nstatus=1\nreplica_count=3\ncluster.granular-entry-heal=on\n")
-    assert files.volume_store(store) == ("Started", 3)
-    assert files.volume_store(tmp_path / "none") == ("", 0)
+    assert files.read_volume_info(store) == ("Started", 3)
+    assert files.read_volume_info(tmp_path / "none") == ("", 0)
 
 
 def test_retries_gluster_while_it_is_locked(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -457,20 +466,20 @@ def test_reports_a_disconnected_brick_by_address(tmp_path: Path) -> None:
         (part / "private").write_text(
             f"[xlator.protocol.client.shared-client-{number}.priv]\nconnected = {connected}\n"
         )
-    assert files.bricks_unheard(tmp_path, "shared") == ("10.0.0.2",)
+    assert files.disconnected_bricks(tmp_path, "shared") == ("10.0.0.2",)
 
 
 def test_marker_is_written_periodically_and_read(tmp_path: Path) -> None:
     mark = tmp_path / "node-1"
-    assert files.leave_mark(mark, 1000.0) == (1000.0, None)
-    assert files.leave_mark(mark, 1005.0) == (None, None)
+    assert files.write_mark(mark, 1000.0) == (1000.0, None)
+    assert files.write_mark(mark, 1005.0) == (None, None)
     assert files.read_mark(mark) == 1000.0
     # Other nodes may not have read the previous marker yet, but must have read the one before it.
-    assert files.leave_mark(mark, 1030.5) == (1030.5, None)
+    assert files.write_mark(mark, 1030.5) == (1030.5, None)
     assert files.read_mark(mark) == 1030.5
-    assert files.leave_mark(mark, 1036.0) == (None, None)
-    assert files.leave_mark(mark, 1041.0) == (1041.0, 1000.0)
-    assert files.leave_mark(mark, 1060.0) == (1060.0, 1030.5)
+    assert files.write_mark(mark, 1036.0) == (None, None)
+    assert files.write_mark(mark, 1041.0) == (1041.0, 1000.0)
+    assert files.write_mark(mark, 1060.0) == (1060.0, 1030.5)
     assert files.read_mark(mark) == 1060.0
 
 
@@ -478,7 +487,7 @@ def test_reads_the_marker_of_an_older_release(tmp_path: Path) -> None:
     mark = tmp_path / "node-1"
     mark.write_text("1000.000\n")
     assert files.read_mark(mark) == 1000.0
-    assert files.leave_mark(mark, 1030.5) == (1030.5, None)
+    assert files.write_mark(mark, 1030.5) == (1030.5, None)
 
 
 def test_hung_files_query_does_not_hide_other_facts() -> None:
@@ -487,7 +496,7 @@ def test_hung_files_query_does_not_hide_other_facts() -> None:
         "files: heal": NoAnswer("gluster did not end in 3.0 s"),
         "files: mount": NoAnswer("no answer in 4.2 s"),
     }
-    facts = files.assembled(FilesFacts(glusterd="active", brick_online=True), answers)
+    facts = files.merge_results(FilesFacts(glusterd="active", brick_online=True), answers)
     assert facts.error is None and facts.brick_online and len(facts.peers) == 1
     assert facts.heal_error == "gluster did not end in 3.0 s"
     assert (facts.mounted, facts.writable, facts.mount_error) == (True, False, "no answer in 4.2 s")
@@ -503,10 +512,10 @@ def test_a_dead_process_and_a_reused_pid_are_not_alive(tmp_path: Path) -> None:
         pid_file = tmp_path / "brick.pid"
         pid_file.write_text(f"{process.pid}\n")
         name = Path(sys.executable).name.encode()
-        assert files.process_alive([tmp_path / "none", pid_file], name)
-        assert not files.process_alive([pid_file], b"glusterfsd")
+        assert files.is_process_alive([tmp_path / "none", pid_file], name)
+        assert not files.is_process_alive([pid_file], b"glusterfsd")
         process.communicate(b"\n")
-    assert not files.process_alive([pid_file], name)
+    assert not files.is_process_alive([pid_file], name)
 
 
 # --- host
@@ -515,7 +524,7 @@ def test_a_dead_process_and_a_reused_pid_are_not_alive(tmp_path: Path) -> None:
 def test_detects_a_lock_without_taking_it(tmp_path: Path) -> None:
     lock = tmp_path / "lock"
     lock.touch()
-    assert not host.locked(lock)
+    assert not host.is_locked(lock)
     script = (
         f"import fcntl; f = open({str(lock)!r}, 'w'); fcntl.lockf(f, fcntl.LOCK_EX); print('held', flush=True); input()"
     )
@@ -523,9 +532,9 @@ def test_detects_a_lock_without_taking_it(tmp_path: Path) -> None:
         [sys.executable, "-c", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
     ) as process:
         assert process.stdout is not None and process.stdout.readline() == "held\n"
-        assert host.locked(lock)
+        assert host.is_locked(lock)
         process.communicate("\n")
-    assert not host.locked(lock)
+    assert not host.is_locked(lock)
     with lock.open("w") as file:
         fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
 
@@ -535,11 +544,11 @@ def test_reads_flags_with_any_content(tmp_path: Path) -> None:
     (tmp_path / "redis").write_text("by hand\n")
     (tmp_path / "search").touch()
     (tmp_path / ".web.new").write_text("{")
-    drains = {name: host.drain_of(content) for name, content in host.flags(tmp_path).items()}
+    drains = {name: host.parse_drain(content) for name, content in host.read_flags(tmp_path).items()}
     assert sorted(drains) == ["redis", "search", "web"]
     assert (drains["web"].owner, drains["web"].since, drains["web"].expires) == ("rotation", 5.0, 65.5)
     assert drains["redis"].reason == "by hand"
-    assert host.flags(tmp_path / "none") == {}
+    assert host.read_flags(tmp_path / "none") == {}
 
 
 def test_reads_pending_markers_in_any_format(tmp_path: Path) -> None:
@@ -548,52 +557,52 @@ def test_reads_pending_markers_in_any_format(tmp_path: Path) -> None:
     mark = {"service": "haproxy", "since": 12.5, "reason": "changed: /etc/haproxy/haproxy.cfg", "files": []}
     (directories["reload"] / "haproxy").write_text(json.dumps(mark))
     (directories["reload"] / ".haproxy.x1").write_text("being written")
-    assert host.pending(directories) == (
+    assert host.read_pending_markers(directories) == (
         Pending(service="haproxy", kind="reload", reason="changed: /etc/haproxy/haproxy.cfg", since=12.5),
     )
     directories["restart"].mkdir()
     (directories["restart"] / "redis-cache").write_text("")
-    assert host.pending(directories)[1:] == (Pending(service="redis-cache", kind="restart"),)
+    assert host.read_pending_markers(directories)[1:] == (Pending(service="redis-cache", kind="restart"),)
 
 
 def test_process_is_outdated_only_beyond_the_tolerance(tmp_path: Path) -> None:
     path = tmp_path / "haproxy.cfg"
-    assert proxies.older(path, 1000.0) == 0.0
+    assert proxies.seconds_outdated(path, 1000.0) == 0.0
     path.touch()
     os.utime(path, (1060.0, 1060.0))
-    assert proxies.older(path, 1000.0) == 60.0
-    assert proxies.older(path, 1058.5) == 0.0, "the uptime has whole seconds"
-    assert proxies.older(path, 2000.0) == 0.0
+    assert proxies.seconds_outdated(path, 1000.0) == 60.0
+    assert proxies.seconds_outdated(path, 1058.5) == 0.0, "the uptime has whole seconds"
+    assert proxies.seconds_outdated(path, 2000.0) == 0.0
 
 
 def test_a_vote_counts_until_it_expires() -> None:
     content = {"owner": "one", "purpose": "upscale", "since": 5, "expires": 65}
-    vote = host.vote(content, now=64)
+    vote = host.parse_vote(content, now=64)
     assert vote is not None and (vote.owner, vote.purpose, vote.expires) == ("one", "upscale", 65.0)
-    assert host.vote(content, now=65) is None
-    assert host.vote({}, now=0) is None
-    assert host.vote(None, now=0) is None
+    assert host.parse_vote(content, now=65) is None
+    assert host.parse_vote({}, now=0) is None
+    assert host.parse_vote(None, now=0) is None
 
 
 def test_forwards_and_releases_are_read_with_their_owners(tmp_path: Path) -> None:
     path = tmp_path / "handover.json"
-    assert gateway.handover_flags(path) == {"forwards": {}, "releases": {}}
+    assert gateway.read_switchover_flags(path) == {"forwards": {}, "releases": {}}
     record = {"owner": "one", "since": 5.0, "expires": 65.0, "number": 1}
     path.write_text(json.dumps({"forwards": {"192.0.2.21": record}, "releases": {}}))
-    flags = gateway.handover_flags(path)
+    flags = gateway.read_switchover_flags(path)
     assert flags["forwards"]["192.0.2.21"].owner == "one" and flags["releases"] == {}
     path.write_text("{")
     with pytest.raises(NoAnswer, match="cannot parse"):
-        gateway.handover_flags(path)
+        gateway.read_switchover_flags(path)
 
 
 @pytest.mark.parametrize("text", [None, "{", "[]", '{"owner": 1, "expires": "soon"}'])
 def test_reports_an_allocation_limit_regardless_of_its_flag(text: str | None) -> None:
     settings = {"persistent": {SEARCH_ALLOCATION: "primaries", SEARCH_ALLOCATION_FLAG: text}}
-    allocation, flag = search.allocation_of(settings)
+    allocation, flag = search.parse_allocation(settings)
     assert allocation == "primaries"
     assert flag is None or flag.expires is None
-    assert search.allocation_of({"persistent": {SEARCH_ALLOCATION_FLAG: "{}"}}) == ("all", None)
+    assert search.parse_allocation({"persistent": {SEARCH_ALLOCATION_FLAG: "{}"}}) == ("all", None)
 
 
 def test_tracking_of_chrony_is_read() -> None:
@@ -669,11 +678,11 @@ def test_hung_or_failing_call_does_not_affect_the_others() -> None:
         "test: hangs": lambda: str(release.wait(10)),
         "test: raises": surprise,
     }
-    answers = parallel.together(questions, 0.2)
+    answers = parallel.run_parallel(questions, 0.2)
     assert answers["test: good"] == "yes"
     assert "no answer in 0.2 s" in str(answers["test: hangs"])
     assert "KeyError" in str(answers["test: raises"])
-    again = parallel.together(questions, 0.2)
+    again = parallel.run_parallel(questions, 0.2)
     assert "still hangs" in str(again["test: hangs"]) and again["test: good"] == "yes"
     release.set()
 

@@ -14,13 +14,13 @@ from trivet.node.health.facts import HostFacts
 from trivet.node.health.findings import State
 from trivet.node.health.flaps import flapping
 from trivet.node.services.host import restarts
-from trivet.node.specs.contract import SettingValues
-from trivet.node.specs.registry import CONTRACTS
+from trivet.node.specs.registry import SPECS
+from trivet.node.specs.service_spec import SettingValues
 from trivet.node.status.assess import assess
 
 UNITS = [
     (contract.service, unit.name if isinstance(unit.name, str) else unit.name.default)
-    for contract in CONTRACTS
+    for contract in SPECS
     for unit in contract.units
 ]
 SHOWN = """\
@@ -48,7 +48,7 @@ def host(state: str, *ages: float) -> HostFacts:
 
 
 def test_selects_only_recently_restarted_units() -> None:
-    assert restarts.fallen_lately(SHOWN, 1000.0) == ["redis-cache.service"]
+    assert restarts.recently_restarted(SHOWN, 1000.0) == ["redis-cache.service"]
 
 
 def test_parses_restart_times_by_unit() -> None:
@@ -57,7 +57,7 @@ def test_parses_restart_times_by_unit() -> None:
     lines = "\n".join(
         [entry("redis-cache.service", 20.5), "torn", entry("php8.2-fpm.service", 3), entry("redis-cache.service", 12)]
     )
-    assert restarts.starts(names, lines) == {"redis-cache": (12.0, 20.5), "php-fpm": (3.0,)}
+    assert restarts.parse_restart_times(names, lines) == {"redis-cache": (12.0, 20.5), "php-fpm": (3.0,)}
 
 
 def test_reads_the_journal_only_after_restarts(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -15,12 +15,12 @@ from trivet.node.health.facts import NodeFacts, Unreachable
 from trivet.node.health.findings import State
 from trivet.node.services.redis.facts import RedisInstance, SentinelView
 from trivet.node.services.web.facts import Page
-from trivet.node.specs.registry import CONTRACTS
+from trivet.node.specs.registry import SPECS
 from trivet.node.status.assess import assess
 from trivet.node.status.facts import KINDS, facts_from_dict
 
 NODES = ("node-1", "node-2", "node-3")
-OPTIONAL = {contract.service for contract in CONTRACTS if contract.enabled is not None}
+OPTIONAL = {contract.service for contract in SPECS if contract.enabled is not None}
 """The services that the test environment lacks, which are not assessed."""
 COLLECTED = (*(name for name in KINDS if name not in OPTIONAL), "host", "identity")
 FAULTS: dict[str, st.SearchStrategy[Any]] = {

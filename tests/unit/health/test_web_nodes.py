@@ -10,7 +10,7 @@ import pytest
 
 from tests.unit.health import clusters
 from trivet.node.health.config import NodeConfig
-from trivet.node.health.desired_state import DesiredState, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, ExpectedNode
 from trivet.node.health.external import NoAnswer
 from trivet.node.health.facts import Drain, IdentityFacts, NodeFacts, Unreachable, by_name
 from trivet.node.health.findings import State
@@ -27,7 +27,7 @@ WEB = "web-1"
 
 
 def expected(in_service: bool = True) -> DesiredState:
-    return clusters.expectation(web_nodes=(NodeExpectation(WEB, "10.0.0.31", in_service=in_service),))
+    return clusters.expectation(web_nodes=(ExpectedNode(WEB, "10.0.0.31", in_service=in_service),))
 
 
 def with_web(known: bool = True) -> clusters.Facts:
@@ -64,14 +64,14 @@ def with_web(known: bool = True) -> clusters.Facts:
     return facts
 
 
-def judged(path: str, new: Any, *, node: str = WEB) -> HealthReport:
+def assess_with(path: str, new: Any, *, node: str = WEB) -> HealthReport:
     facts = with_web()
     facts[node] = clusters.change(facts[node], path, new)
     return assess(expected(), facts)
 
 
-def problems(verdict: HealthReport) -> list[tuple[str, str | None, State]]:
-    return [(item.service, item.node, item.state) for item in verdict.problems]
+def problems(report: HealthReport) -> list[tuple[str, str | None, State]]:
+    return [(item.service, item.node, item.state) for item in report.problems]
 
 
 def test_web_node_without_cluster_services_is_healthy() -> None:
@@ -109,12 +109,12 @@ def test_unreachable_web_node_is_reported_as_broken() -> None:
     ],
 )
 def test_assesses_the_services_of_a_web_node(path: str, new: Any, service: str, state: State) -> None:
-    assert (service, state) in [(found, how) for found, _, how in problems(judged(path, new))]
+    assert (service, state) in [(found, how) for found, _, how in problems(assess_with(path, new))]
 
 
 @pytest.mark.parametrize("path", ["gateway.keepalived", "files.glusterd", "database.error", "search.error"])
 def test_ignores_services_that_a_web_node_lacks(path: str) -> None:
-    assert problems(judged(path, "failed")) == []
+    assert problems(assess_with(path, "failed")) == []
 
 
 def test_a_web_node_whose_haproxy_loses_its_writers_is_named() -> None:
@@ -156,7 +156,7 @@ def test_a_web_node_can_serve_the_shop_alone(in_service: bool, drained: bool, do
 
 
 def test_web_node_must_see_the_markers_of_the_members() -> None:
-    report = judged("files.seen", {"node-1": clusters.NOW - 60, "node-2": clusters.NOW - 60})
+    report = assess_with("files.seen", {"node-1": clusters.NOW - 60, "node-2": clusters.NOW - 60})
     assert [item.reason for item in report.problems] == ["a write from node-3 is not visible on web-1"]
 
 

@@ -17,7 +17,7 @@ from tests.hetzner.api import Api, served
 from tests.hetzner.ground import Ground
 from tests.unit.hetzner.shop import Clock, Shop
 from trivet.machines.providers.hetzner import cloud, folder
-from trivet.machines.remote.login import MARK
+from trivet.machines.remote.login import OUTPUT_MARKER
 
 # Like OpenSSH, it uses the first value of each option to decide whether to accept a new host key.
 SSH = f"""\
@@ -36,7 +36,7 @@ if ! grep -qs "^$host " "$file"; then
   echo "$host ssh-ed25519 key$$" >>"$file"
 fi
 case $word in *fstab*) [ -z "${{NOT_READY:-}}" ] || {{ echo "$NOT_READY" >&2; exit 1; }} ;; esac
-echo '{MARK}'
+echo '{OUTPUT_MARKER}'
 echo enp7s0
 """
 
@@ -85,7 +85,7 @@ def first_rented() -> dict[str, Any]:
 def rented(shop: Shop, api: Api, first_rented: dict[str, Any]) -> Shop:
     """A provisioned inventory, with the API's call log cleared."""
     if not first_rented:
-        shop.rental().make()
+        shop.rental().provision()
         files = {file.relative_to(shop.folder): file.read_text() for file in shop.folder.rglob("*") if file.is_file()}
         first_rented |= {"files": files, "things": deepcopy(api.project.things), "last_id": api.project.last_id}
         first_rented["endpoint"] = api.endpoint

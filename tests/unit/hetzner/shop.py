@@ -12,12 +12,12 @@ import yaml
 from tests.hetzner.api import TOKEN
 from trivet.machines.providers.hetzner import folder as files
 from trivet.machines.providers.hetzner.provider import HetznerProvider
-from trivet.machines.providers.hetzner.provisioning import Rental
+from trivet.machines.providers.hetzner.provisioning import HetznerProvisioner
 from trivet.model import Environment, Node
-from trivet.operations.new_inventory import Answers, Kind, files_of
+from trivet.operations.new_inventory import EnvironmentKind, InventoryRequest, inventory_files
 from trivet.operations.provisioning import ProviderCatalog, ProvisionRequest
 
-ANSWERS = Answers(Kind.PRODUCTION, "shop", (), (), ["shop.example"])
+ANSWERS = InventoryRequest(EnvironmentKind.PRODUCTION, "shop", (), (), ["shop.example"])
 PUBLIC_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f"
 NODES = ["shop-1", "shop-2", "shop-3"]
 
@@ -49,7 +49,7 @@ class Shop:
         self.said: list[str] = []
         self.variables: dict[str, Any] = {}
         self.web: dict[str, str] = {}
-        written = files_of(ProviderCatalog(TOKEN).offer(ANSWERS, ProvisionRequest("fsn1")).answers)
+        written = inventory_files(ProviderCatalog(TOKEN).offer(ANSWERS, ProvisionRequest("fsn1")).answers)
         self.write({**written, files.TOKEN: TOKEN, f"{files.KEY}.pub": PUBLIC_KEY})
 
     def write(self, texts: Mapping[Any, str]) -> None:
@@ -78,11 +78,11 @@ class Shop:
     def provider(self) -> HetznerProvider:
         return HetznerProvider(self.load(), self.said.append)
 
-    def rental(self) -> Rental:
-        return Rental(self.load(), self.said.append)
+    def rental(self) -> HetznerProvisioner:
+        return HetznerProvisioner(self.load(), self.said.append)
 
     def destroy(self) -> None:
-        self.rental().destroy(self.rental().survey()[0])
+        self.rental().destroy(self.rental().plan_removal()[0])
 
     def known_hosts(self) -> dict[str, str]:
         file = self.folder / files.KNOWN_HOSTS

@@ -11,7 +11,7 @@ import pytest
 
 from trivet.machines.lab import cores
 
-GROUP = cores.GROUP
+GROUP = cores.RUNNER_CGROUP
 
 
 class Tree:
@@ -114,7 +114,7 @@ def test_clears_cpu_idle_when_starved(tmp_path: Path, monkeypatch: pytest.Monkey
     for file in files.values():
         file.parent.mkdir(parents=True)
         file.write_text("1", encoding="utf-8")
-    monkeypatch.setattr(cores, "LATE_SECONDS", -1.0)
+    monkeypatch.setattr(cores, "STARVATION_SECONDS", -1.0)
     with tree.lower_runner_priority():
         deadline = time.monotonic() + 5
         while (

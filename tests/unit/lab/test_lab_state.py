@@ -12,7 +12,7 @@ from trivet.errors import InputError
 from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.inventory import inventory_listing
 from trivet.machines.lab import Lab, LabState
-from trivet.machines.lab.lab import add_grid_machines, fitting_scale
+from trivet.machines.lab.lab import add_grid_machines, largest_fitting_scale
 from trivet.node.specs.debian import DEFAULT, TRIXIE
 from trivet.node.specs.host import DEBIAN_RELEASE
 from trivet.node.specs.registry import terms_of
@@ -92,11 +92,11 @@ def test_scales_node_sizes() -> None:
 
 
 def test_scale_is_a_fraction() -> None:
-    assert 0 < fitting_scale() <= 1
+    assert 0 < largest_fitting_scale() <= 1
 
 
 @pytest.mark.parametrize(("cpus", "gib", "other", "magento"), [(2, 24, 0.5, 1.0), (2, 12, 0.4, 0.8), (8, 64, 1.0, 1.0)])
 def test_magento_scale_is_not_limited_by_cpus(monkeypatch, cpus, gib, other, magento):
     monkeypatch.setattr("os.cpu_count", lambda: cpus)
     monkeypatch.setattr("os.sysconf", {"SC_PAGE_SIZE": 2**30, "SC_PHYS_PAGES": gib}.get)
-    assert (fitting_scale(), fitting_scale(for_magento=True)) == (other, magento)
+    assert (largest_fitting_scale(), largest_fitting_scale(for_magento=True)) == (other, magento)

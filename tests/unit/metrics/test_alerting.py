@@ -18,13 +18,13 @@ import yaml
 from plugins.filter.receiver_problems import receiver_problems
 from tests.unit.agent_views import config
 from trivet.node.agent import alerts
-from trivet.node.agent.alerts import alert_of, alerts_from
-from trivet.node.agent.repair import News, Notice
+from trivet.node.agent.alerts import build_alert, parse_alerts
+from trivet.node.agent.repair import IncidentEvent, Notice
 from trivet.node.common.errors import AgentError
-from trivet.node.common.symptom import Remedy, Symptom
+from trivet.node.common.symptom import RepairAction, Symptom
 from trivet.node.services.host import mail
 from trivet.node.services.metrics import recorder
-from trivet.node.services.metrics.alert_rules import ALERT_RULES, advanced
+from trivet.node.services.metrics.alert_rules import ALERT_RULES, update_matches
 from trivet.node.services.metrics.settings import Settings
 from trivet.node.services.metrics.store import Store
 
@@ -36,7 +36,7 @@ def firing(*looks: bool | None) -> str:
     """Evaluate a one-minute rule every 30 s. Each value is a match, no match, or None during a change."""
     matches, told = (), ""
     for number, look in enumerate(looks):
-        matches = advanced(matches, None if look is None else {"workers": "busy"} if look else {}, number * 30)
+        matches = update_matches(matches, None if look is None else {"workers": "busy"} if look else {}, number * 30)
         told += "F" if any(item.fires for item in matches) else "."
     return told
 
@@ -64,7 +64,7 @@ class Hook(BaseHTTPRequestHandler):
 
 @pytest.fixture
 def hook(monkeypatch: pytest.MonkeyPatch) -> Iterator[HTTPServer]:
-    monkeypatch.setattr(alerts, "PAUSES_SECONDS", (0, 0))
+    monkeypatch.setattr(alerts, "RETRY_DELAYS_SECONDS", (0, 0))
     with HTTPServer(("127.0.0.1", 0), Hook) as server:
         server.got, server.answers, server.url = [], [], f"http://127.0.0.1:{server.server_port}"
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
@@ -72,16 +72,18 @@ def hook(monkeypatch: pytest.MonkeyPatch) -> Iterator[HTTPServer]:
         server.shutdown()
 
 
-def alert(news: News = News.NOTICED, remedy: Remedy | None = None, attempts: int = 0) -> dict[str, object]:
+def alert(
+    news: IncidentEvent = IncidentEvent.NOTICED, remedy: RepairAction | None = None, attempts: int = 0
+) -> dict[str, object]:
     symptom = Symptom(service="web", subject="a", problem="b", reason=RUDE, looks=1, remedy=remedy, next_command="go")
-    return alert_of("shop", "n1", Notice(news, symptom, 0, attempts, alert=True))
+    return build_alert("shop", "n1", Notice(news, symptom, 0, attempts, alert=True))
 
 
 def test_each_receiver_kind_gets_the_reason_as_text(hook: HTTPServer, monkeypatch: pytest.MonkeyPatch) -> None:
     mails = []
-    monkeypatch.setattr(mail, "hand_over", lambda _to, message: mails.append(message))
+    monkeypatch.setattr(mail, "send_mail", lambda _to, message: mails.append(message))
     receivers = [{"kind": kind, "url": f"{hook.url}/{kind}"} for kind in ("slack", "teams", "webhook")]
-    assert alerts_from({"alert_receivers": [*receivers, {"kind": "mail", "to": "a@example.com"}]}).send(alert()) == []
+    assert parse_alerts({"alert_receivers": [*receivers, {"kind": "mail", "to": "a@example.com"}]}).send(alert()) == []
     got = dict(hook.got)
     assert got["/webhook"] == alert()
     assert "needs an operator: &lt;!channel&gt; *a* &amp; ü" in got["/slack"]["text"] and not got["/slack"]["mrkdwn"]
@@ -92,7 +94,7 @@ def test_each_receiver_kind_gets_the_reason_as_text(hook: HTTPServer, monkeypatc
 
 
 def test_tries_a_receiver_three_times_without_revealing_its_secret(hook: HTTPServer) -> None:
-    sender = alerts_from({"alert_receivers": [{"kind": "slack", "url": f"{hook.url}/secret"}]})
+    sender = parse_alerts({"alert_receivers": [{"kind": "slack", "url": f"{hook.url}/secret"}]})
     hook.answers += [503, 429]
     assert (sender.send(alert()), len(hook.got)) == ([], 3)
     hook.answers += [500] * 4
@@ -100,12 +102,17 @@ def test_tries_a_receiver_three_times_without_revealing_its_secret(hook: HTTPSer
 
 
 def test_paging_receiver_also_gets_the_resolution(hook: HTTPServer) -> None:
-    sender = alerts_from({"alert_receivers": [{"kind": "webhook", "url": hook.url, "escalated_only": True}]})
-    start = Remedy("start")
-    for one in (alert(News.NOTICED, start), alert(News.RESOLVED, start, 1)):
+    sender = parse_alerts({"alert_receivers": [{"kind": "webhook", "url": hook.url, "escalated_only": True}]})
+    start = RepairAction("start")
+    for one in (alert(IncidentEvent.NOTICED, start), alert(IncidentEvent.RESOLVED, start, 1)):
         sender.send(one)
     assert hook.got == []
-    for one in (alert(News.GAVE_UP, start, 5), alert(News.RESOLVED, start, 5), alert(), alert(News.RESOLVED)):
+    for one in (
+        alert(IncidentEvent.GAVE_UP, start, 5),
+        alert(IncidentEvent.RESOLVED, start, 5),
+        alert(),
+        alert(IncidentEvent.RESOLVED),
+    ):
         sender.send(one)
     assert [body["state"] for _, body in hook.got] == ["gave up", "resolved", "noticed", "resolved"]
 
@@ -143,7 +150,7 @@ def test_reports_a_store_that_accepts_samples_but_fails_rule_queries(
         raise AgentError("answers 422")
 
     monkeypatch.setattr(recorder, "Receiver", lambda _: SimpleNamespace(round=lambda review: ([], [])))
-    monkeypatch.setattr(recorder, "readings", lambda _: [])
+    monkeypatch.setattr(recorder, "read_samples", lambda _: [])
     monkeypatch.setattr(recorder, "STATE_FILE", SimpleNamespace(default=tmp_path / "state"))
     monkeypatch.setattr(Store, "send", lambda *_: None)
     made = recorder.Recorder(config(1), Settings(password="", workers=1, slow_seconds=1))

@@ -14,7 +14,7 @@ from typer.testing import CliRunner
 
 from tests.console.measured import REQUEST, measured
 from tests.unit.deploy.test_compose import environment
-from trivet.changes.scaling.record import Progress, Record, WebHost
+from trivet.changes.scaling.record import Progress, WebHost, WebNodeRecord
 from trivet.cli.main import app
 from trivet.errors import ChangeHalted, InputError, RemoteError
 from trivet.metrics.read import Reader
@@ -70,7 +70,7 @@ def test_reports_an_incomplete_log_search(journalctl, told, monkeypatch, tmp_pat
     real, problems = trace.run_command, []
     monkeypatch.setattr(trace, "run_command", lambda _words, _seconds: real(["sh", "-c", journalctl], 2))
     monkeypatch.setattr(trace, "FILES", {"access": tmp_path / "none"})
-    assert (list(trace.lines_of(REQUEST, 0, problems)), len(problems)) == ([], told)
+    assert (list(trace.log_lines(REQUEST, 0, problems)), len(problems)) == ([], told)
 
 
 @pytest.fixture
@@ -83,10 +83,10 @@ def planned(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., tu
             terms=terms_of({"metrics_enabled": True}),
             web_nodes=tuple(Node(host.name, host.node_id, host.address) for host in hosts),
         )
-        Record(shop).add(hosts)
+        WebNodeRecord(shop).add(hosts)
         # The first node was replaced and has no metrics yet.
         stores = [{"now": [], "peak": []}, {"now": [{"value": load * len(shop.nodes)}], "peak": []}]
-        monkeypatch.setattr(Reader, "_asked", lambda *_: dict(enumerate({"series": one} for one in stores)))
+        monkeypatch.setattr(Reader, "_query_nodes", lambda *_: dict(enumerate({"series": one} for one in stores)))
         monkeypatch.setattr(autoscale, "provider_for", lambda _: None)
         monkeypatch.setattr(autoscale, "lease_holder", lambda _: holder)
         monkeypatch.setattr(autoscale, "list_runs", lambda *_: runs)

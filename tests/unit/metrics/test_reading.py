@@ -56,6 +56,6 @@ def test_a_plot_leaves_a_gap_and_marks_a_change() -> None:
 def test_export_is_restricted_to_one_environment() -> None:
     query = 'rate(trivet_a_total{b="c"}[1m]) / trivet_d'
     assert (
-        export.of_environment(query, "x")
+        export.restrict_to_environment(query, "x")
         == 'rate(trivet_a_total{environment="x",b="c"}[1m]) / trivet_d{environment="x"}'
     )

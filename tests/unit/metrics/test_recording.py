@@ -15,17 +15,17 @@ from hypothesis import strategies as st
 
 from trivet.node.common.errors import AgentError
 from trivet.node.services.metrics import details
-from trivet.node.services.metrics.errors import Error, errors_in
-from trivet.node.services.metrics.statements import statements_in
-from trivet.node.services.metrics.tail import LARGEST_PIECE, Tail
-from trivet.node.services.metrics.transactions import MOST_ROUTES, Routes, Transaction, transaction_of
+from trivet.node.services.metrics.errors import Error, parse_errors
+from trivet.node.services.metrics.statements import parse_statements
+from trivet.node.services.metrics.tail import MAX_CHUNK_BYTES, Tail
+from trivet.node.services.metrics.transactions import MAX_ROUTES, Routes, Transaction, parse_datagram
 
 SAID = {"id": "a" * 32, "mark": "b" * 32, "route": "/", "path": "/", "status": 200, "fatal": "", "place": ""}
 SAID |= {"seconds": 0.1, "cpu": 0.1, "memory": 1, "period": 0}
 
 
 def request(stacks: bytes = b"", **said: object) -> Transaction | None:
-    return transaction_of(json.dumps({**SAID, **said}).encode() + b"\n" + stacks)
+    return parse_datagram(json.dumps({**SAID, **said}).encode() + b"\n" + stacks)
 
 
 @pytest.mark.parametrize(
@@ -50,7 +50,7 @@ def test_crawler_does_not_displace_a_busy_route() -> None:
     for number in range(1000):
         routes.add(request(route=f"/post-{number}"))
     found = counts(routes)
-    assert (len(found), found[""], found[',route="other"']) == (MOST_ROUTES + 2, 1000, 1000 - MOST_ROUTES)
+    assert (len(found), found[""], found[',route="other"']) == (MAX_ROUTES + 2, 1000, 1000 - MAX_ROUTES)
     routes.review()
     routes.add(request(route="heavy"))
     zeros, _ = routes.samples()
@@ -80,7 +80,7 @@ def entry(statement: str, user: str = "shop") -> str:
     ],
 )
 def test_masks_values_and_comments_in_a_statement(statement: str, text: str) -> None:
-    first, second = statements_in(entry(statement) + entry("SELECT 1", "root") + entry("COMMIT"))
+    first, second = parse_statements(entry(statement) + entry("SELECT 1", "root") + entry("COMMIT"))
     assert (first.text, first.seconds, first.rows_examined, first.full_scan) == (text, 1.5, 70, True)
     assert second.text == "COMMIT"
 
@@ -92,13 +92,13 @@ def test_masks_values_and_comments_in_a_statement(statement: str, text: str) -> 
 def test_never_reveals_a_value_in_a_truncated_log(parts: list[str], cut: int) -> None:
     value = "".join(parts).replace("\\", "\\\\").replace("'", "\\'")
     log = entry(f"UPDATE t SET a = '{value}secret' WHERE b = 'secret'")
-    assert all("secret" not in item.text for item in statements_in(log[: len(log) - cut]))
+    assert all("secret" not in item.text for item in parse_statements(log[: len(log) - cut]))
 
 
 @pytest.mark.parametrize("unit", ["'", "/*", "(", "1,", "(1),", "# User@Host: a[a]\n#\n", "#\n", "`"])
 def test_a_slow_log_is_read_in_linear_time(unit: str) -> None:
     began = time.process_time()
-    list(statements_in(entry(unit * (200_000 // len(unit))) + unit * (200_000 // len(unit))))
+    list(parse_statements(entry(unit * (200_000 // len(unit))) + unit * (200_000 // len(unit))))
     assert time.process_time() - began < 5
 
 
@@ -115,7 +115,7 @@ Stack trace:
 
 
 def test_magentos_exceptions_are_read_in_each_of_their_forms() -> None:
-    assert list(errors_in(MAGENTO)) == [
+    assert list(parse_errors(MAGENTO)) == [
         Error(
             r"Magento\Framework\Exception\LocalizedException",
             "/app/app/code/Acme/Stock.php:42",
@@ -138,13 +138,13 @@ def test_follows_a_log_through_rotation_and_bursts(tmp_path: Path) -> None:
     assert (added("old"), added("a"), added("")) == ("", "a", "")
     log.rename(tmp_path / "exception.log.1")
     assert (tail.read(log), added("b")) == ("", "b")
-    assert (len(added("x" * 2 * LARGEST_PIECE)), added("c")) == (LARGEST_PIECE, "c")
+    assert (len(added("x" * 2 * MAX_CHUNK_BYTES)), added("c")) == (MAX_CHUNK_BYTES, "c")
     log.write_text("d")
     assert tail.read(log) == "d"
 
 
 def test_truncates_the_slow_log_and_ignores_symlinks_and_pipes(tmp_path: Path) -> None:
-    log, tail = tmp_path / "slow.log", Tail(emptied_at=4)
+    log, tail = tmp_path / "slow.log", Tail(truncate_at=4)
     tail.read(log)
     log.write_text("12345")
     assert (tail.read(log), log.read_text()) == ("12345", "")
@@ -157,25 +157,27 @@ def test_truncates_the_slow_log_and_ignores_symlinks_and_pipes(tmp_path: Path) -
 
 def test_samples_do_not_evict_slow_requests_and_old_rows_expire(tmp_path: Path) -> None:
     stacks = zlib.compress(b";main;slow 3\nmain 1\nbroken\n", wbits=-15)
-    with details.opened(tmp_path / "file") as kept:
+    with details.open_details(tmp_path / "file") as kept:
         kept.add_request(request(b"not deflated", seconds=5), 100, notable=True)
         for _ in range(100):
             kept.add_request(request(stacks, period=0.01), 200, notable=False)
         assert [item["seconds"] for item in kept.requests("/", 0)] == [5]
         assert kept.profile("route", "/", 0) == {"requests": 41, "stacks": {"main;slow": 1200, "main": 400}}
-        kept.prune(150 + details.KEPT_SECONDS)
+        kept.prune(150 + details.RETENTION_SECONDS)
         assert kept.requests("/", 0) == []
 
 
 def test_recreates_a_corrupt_details_file(tmp_path: Path) -> None:
     (path := tmp_path / "file").write_bytes(b"half a file" * 500)
-    with pytest.raises(AgentError), details.opened(path):
+    with pytest.raises(AgentError), details.open_details(path):
         pass
-    with details.opened(path) as kept:
+    with details.open_details(path) as kept:
         assert kept.errors(0) == []
 
 
 def test_parses_a_php_8_4_closure_as_one_frame() -> None:
     stack = "#0 /app/a.php(7): Acme\\Block->{closure:Acme\\Block::load():11}()"
-    (found,) = errors_in(f"[2026-01-01T00:00:00] main.CRITICAL: TypeError: no in /app/b.php:3\nStack trace:\n{stack}")
+    (found,) = parse_errors(
+        f"[2026-01-01T00:00:00] main.CRITICAL: TypeError: no in /app/b.php:3\nStack trace:\n{stack}"
+    )
     assert found.stack == "Acme\\Block->{closure} /app/a.php(7)"

@@ -10,8 +10,8 @@ import pytest
 from tests.unit.model.test_environment import environment, listing
 from trivet.errors import InputError
 from trivet.model import Balancer, Checks
-from trivet.node.specs.contract import Peer
-from trivet.node.specs.registry import for_roles, opened, terms_of
+from trivet.node.specs.registry import for_roles, open_ports, terms_of
+from trivet.node.specs.service_spec import Peer
 
 BEHIND = {
     "trivet_gateway_mode": "balancer",
@@ -25,7 +25,7 @@ def test_the_default_mode_has_gateway_addresses_and_no_balancer_ports() -> None:
     found = environment(listing(nginx_port=10080))
     assert found.balancer is None
     assert found.public_addresses == found.gateways == ("192.0.2.21", "192.0.2.22", "192.0.2.23")
-    assert opened(found.terms, Peer.BALANCER) == []
+    assert open_ports(found.terms, Peer.BALANCER) == []
     assert "keepalived" in for_roles(found.terms)["units"]
 
 
@@ -34,8 +34,8 @@ def test_balancer_mode_has_no_gateway_addresses_or_keepalived(count: int) -> Non
     found = environment(listing(count, **BEHIND))
     assert found.balancer == Balancer(("203.0.113.10",), ("192.0.2.5", "198.51.100.0/24"), Checks(15, 3, 10))
     assert (found.gateways, found.public_addresses) == ((), ("203.0.113.10",))
-    assert opened(found.terms, Peer.BALANCER) == ["10080", "10443", "10081"]
-    assert opened(found.terms, Peer.PUBLIC) == ["80", "443"]
+    assert open_ports(found.terms, Peer.BALANCER) == ["10080", "10443", "10081"]
+    assert open_ports(found.terms, Peer.PUBLIC) == ["80", "443"]
     assert "keepalived" not in for_roles(found.terms)["units"]
 
 

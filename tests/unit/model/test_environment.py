@@ -12,7 +12,7 @@ from trivet.errors import InputError
 from trivet.model import Environment
 from trivet.model.application import Application
 from trivet.node.specs import database
-from trivet.node.specs.contract import SettingValues
+from trivet.node.specs.service_spec import SettingValues
 
 
 def listing(count: int = 3, **overrides: Any) -> dict[str, Any]:

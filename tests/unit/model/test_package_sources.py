@@ -18,11 +18,11 @@ from tests.unit.collection.test_grid_lookups import lookup
 from tests.unit.model.test_environment import listing
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.rollout.service_hooks import Upgrade
-from trivet.changes.rollout.services.database import judge_upgrade
+from trivet.changes.rollout.services.database import check_upgrade
 from trivet.containers import image
 from trivet.errors import InputError
 from trivet.machines.lab.lab import _shared_variables
-from trivet.machines.scratch import image_of
+from trivet.machines.scratch import scratch_image
 from trivet.model import Environment
 from trivet.model.package_sources import PHP_VERSIONS, PackageSource, apt_paths, php_source
 from trivet.model.signing_key import read_keys
@@ -179,8 +179,8 @@ def test_a_node_reads_the_expiry_from_its_sources_file(inventory: Path, tmp_path
 
 def test_a_wrong_fingerprint_builds_no_image(inventory: Path, tmp_path: Path) -> None:
     source = source_of(inventory)
-    recipe = image_of(TRIXIE.name, replace(source, fingerprint=OTHER))
-    assert len({recipe.digest, image_of(TRIXIE.name, source).digest, image_of(TRIXIE.name).digest}) == 3
+    recipe = scratch_image(TRIXIE.name, replace(source, fingerprint=OTHER))
+    assert len({recipe.digest, scratch_image(TRIXIE.name, source).digest, scratch_image(TRIXIE.name).digest}) == 3
     with pytest.raises(InputError, match=f"not {OTHER}"):
         image._build(tmp_path / "images" / "root.tar", recipe)
     assert list(tmp_path.iterdir()) == []
@@ -227,7 +227,7 @@ def test_a_changed_series_is_detected(variables: dict[str, str], recorded: dict[
 def test_an_upgrade_changes_the_series_only_without_the_setting(inventory: Path) -> None:
     def judged(**variables: Any) -> list[Refusal | str]:
         environment = load(inventory, base_debian_release=BOOKWORM.name, **variables)
-        return list(judge_upgrade(Upgrade(environment, BOOKWORM, TRIXIE)))
+        return list(check_upgrade(Upgrade(environment, BOOKWORM, TRIXIE)))
 
     assert "MariaDB 11.8 can join a 10.11 cluster" in str(judged())
     assert judged(database_series="10.11", database_source=setting(inventory)) == []

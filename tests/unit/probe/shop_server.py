@@ -32,7 +32,7 @@ class Request:
 
 
 @dataclass
-class Answer:
+class Reply:
     status: int
     body: bytes
     headers: dict[str, str] = field(default_factory=dict)
@@ -54,8 +54,8 @@ class Fault:
     chunked: bool = False
 
 
-def json_answer(value: Any, status: int = 200) -> Answer:
-    return Answer(status, json.dumps(value).encode(), {"Content-Type": "application/json"})
+def json_reply(value: Any, status: int = 200) -> Reply:
+    return Reply(status, json.dumps(value).encode(), {"Content-Type": "application/json"})
 
 
 class ShopServer:
@@ -145,16 +145,16 @@ class ShopServer:
         await writer.drain()
         return keep and not fault.drop_after
 
-    def _answer(self, request: Request) -> Answer:
+    def _answer(self, request: Request) -> Reply:
         match request.method, request.path.strip("/").split("/"):
             case "GET", [""]:
                 links = "".join(f'<a href="/product/{sku}">{name}</a>' for sku, name in PRODUCTS.items())
-                return Answer(200, links.encode(), {"Content-Type": "text/html"})
+                return Reply(200, links.encode(), {"Content-Type": "text/html"})
             case "GET", ["product", sku] if sku in PRODUCTS:
-                return json_answer({"sku": sku, "name": PRODUCTS[sku]})
+                return json_reply({"sku": sku, "name": PRODUCTS[sku]})
             case "GET", ["search"]:
                 hits = [{"sku": sku} for sku, name in PRODUCTS.items() if request.query["q"] in name]
-                return json_answer({"query": request.query["q"], "products": hits})
+                return json_reply({"query": request.query["q"], "products": hits})
             case _, ["cart"]:
                 return self._cart(request)
             case "POST", ["checkout"]:
@@ -163,10 +163,10 @@ class ShopServer:
                 return self._list(request)
             case "POST", ["media"]:
                 self._media[request.query["name"]] = request.body
-                return json_answer({"name": request.query["name"]}, 201)
+                return json_reply({"name": request.query["name"]}, 201)
             case "GET", ["media", name] if name in self._media:
-                return Answer(200, self._media[name][: 100 if self.corrupt_media else None])
-        return Answer(404, b"no such page")
+                return Reply(200, self._media[name][: 100 if self.corrupt_media else None])
+        return Reply(404, b"no such page")
 
     def _session(self, request: Request) -> tuple[str, dict[str, int]]:
         if self.lose_sessions:
@@ -175,19 +175,19 @@ class ShopServer:
         name = sent if sent in self._sessions else f"s{len(self._sessions)}-{len(self.requests)}"
         return name, self._sessions.setdefault(name, {})
 
-    def _cart(self, request: Request) -> Answer:
+    def _cart(self, request: Request) -> Reply:
         name, cart = self._session(request)
         if request.method == "POST":
             form = parse_qs(request.body.decode())
             cart[form["sku"][0]] = int(form["qty"][0])
-        answer = json_answer({"items": [{"sku": sku, "qty": quantity} for sku, quantity in cart.items()]})
+        answer = json_reply({"items": [{"sku": sku, "qty": quantity} for sku, quantity in cart.items()]})
         answer.headers["Set-Cookie"] = f"session={name}; path=/; HttpOnly"
         return answer
 
-    def _checkout(self, request: Request) -> Answer:
+    def _checkout(self, request: Request) -> Reply:
         _, cart = self._session(request)
         if not cart:
-            return Answer(409, b"The cart is empty.")
+            return Reply(409, b"The cart is empty.")
         cart.clear()
         number, key = self._next_number, request.headers["idempotency-key"]
         for copy in range(self.keep_orders(number)):
@@ -195,9 +195,9 @@ class ShopServer:
             self._ordered_at[number + copy] = asyncio.get_running_loop().time()
         if not self.same_number:
             self._next_number += 3
-        return json_answer({"order": number})
+        return json_reply({"order": number})
 
-    def _list(self, request: Request) -> Answer:
+    def _list(self, request: Request) -> Reply:
         datetime.fromisoformat(request.query["since"])
         before = asyncio.get_running_loop().time() - self.replication_delay
         listed = [
@@ -205,10 +205,10 @@ class ShopServer:
             for number, key in sorted(self.orders)
             if number > int(request.query["after"]) and self._ordered_at[number] <= before
         ]
-        return json_answer(listed[:10])
+        return json_reply(listed[:10])
 
 
-def _encode(answer: Answer, keep: bool, chunked: bool) -> bytes:
+def _encode(answer: Reply, keep: bool, chunked: bool) -> bytes:
     headers = {
         "Date": format_datetime(datetime.now(UTC), usegmt=True),
         "X-Node": "node1",

@@ -19,7 +19,7 @@ import pytest
 
 from tests.unit.probe.shop_server import Fault, ShopServer
 from trivet.probe import BackgroundProbe, ProbeError, ProbeReport, ProbeSettings
-from trivet.probe.arguments import arguments_of
+from trivet.probe.arguments import to_arguments
 
 pytestmark = pytest.mark.slow
 
@@ -169,7 +169,7 @@ def test_killed_process_is_an_error(tmp_path: Path) -> None:
 @pytest.mark.parametrize(("status", "code"), [(None, 0), (500, 1)])
 def test_exit_status_reflects_the_result(status: int | None, code: int) -> None:
     with shop_in_a_thread() as shop:
-        arguments = arguments_of(ProbeSettings(urls=(shop.url,), rate=20.0, duration=0.5))
+        arguments = to_arguments(ProbeSettings(urls=(shop.url,), rate=20.0, duration=0.5))
         if status is not None:  # after the five discovery requests
             shop.fault = lambda request: Fault(status=status) if len(shop.requests) > 5 else None
         command = [sys.executable, "-m", "trivet.probe", *arguments]

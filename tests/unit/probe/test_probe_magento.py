@@ -134,10 +134,10 @@ def test_every_operation_detects_every_fault(operation: str) -> None:
         assert report.total.failures_by_kind == {kind: 12}, fault
 
 
-def at_step(verb: str, fault: Fault) -> Prepare:
+def at_step(resource: str, fault: Fault) -> Prepare:
     def prepare(shop: MagentoServer) -> None:
         def inject(request: Request) -> Fault | None:
-            return fault if request.path.endswith(verb) else None
+            return fault if request.path.endswith(resource) else None
 
         shop.fault = inject
 

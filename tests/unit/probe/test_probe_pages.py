@@ -11,10 +11,17 @@ from typing import Any
 import pytest
 
 from tests.unit.probe.other_servers import SiteServer, page
-from tests.unit.probe.shop_server import Answer, Fault
+from tests.unit.probe.shop_server import Fault, Reply
 from trivet.probe import FailureKind, Probe, ProbeError, ProbeReport, ProbeSettings
 from trivet.probe.workloads import pages
-from trivet.probe.workloads.site import harmless, links_of, robots_of, sitemap_locations, target_of, targets_of
+from trivet.probe.workloads.site import (
+    allowed_targets,
+    extract_links,
+    is_read_only,
+    local_target,
+    parse_robots,
+    sitemap_locations,
+)
 
 QUICK: dict[str, Any] = {"rate": 150.0, "duration": 0.5, "timeout": 10.0, "clients": 8}
 HOSTS = frozenset({"shop.example"})
@@ -23,7 +30,7 @@ BASE = "https://shop.example/"
 
 def run_probe(
     prepare: Callable[[SiteServer], None],
-    strike: Callable[[SiteServer], None] = lambda site: None,
+    inject: Callable[[SiteServer], None] = lambda site: None,
     prefix: str = "",
     **settings: Any,
 ) -> tuple[ProbeReport, SiteServer]:
@@ -35,7 +42,7 @@ def run_probe(
 
             def listen(event: dict[str, Any]) -> None:
                 if event["event"] == "started":
-                    strike(site)
+                    inject(site)
 
             values = {"urls": (site.url + prefix,), "contract": "pages", **QUICK, **settings}
             return await Probe(ProbeSettings(**values), listen).run(), site
@@ -43,7 +50,7 @@ def run_probe(
     return asyncio.run(run())
 
 
-def asked(site: SiteServer) -> set[str]:
+def requested_paths(site: SiteServer) -> set[str]:
     return {request.path for request in site.requests}
 
 
@@ -52,7 +59,7 @@ def test_uses_home_page_links_without_a_sitemap() -> None:
     assert report.ok, report.failures
     assert set(report.kinds) == {"home", "page"}
     assert report.orders is None
-    assert asked(site) == {"/robots.txt", "/sitemap.xml", "/", "/a", "/b.html", "/c"}
+    assert requested_paths(site) == {"/robots.txt", "/sitemap.xml", "/", "/a", "/b.html", "/c"}
     assert ProbeReport.from_json(report.to_json()) == report
 
 
@@ -74,7 +81,7 @@ def test_sends_only_get_and_avoids_action_urls() -> None:
     assert report.ok
     assert {request.method for request in site.requests} == {"GET"}
     assert not any(request.body for request in site.requests)
-    assert asked(site) == {"/robots.txt", "/sitemap.xml", "/", "/good"}
+    assert requested_paths(site) == {"/robots.txt", "/sitemap.xml", "/", "/good"}
 
 
 def test_prefers_sitemaps_and_follows_nested_and_compressed_ones() -> None:
@@ -90,8 +97,8 @@ def test_prefers_sitemaps_and_follows_nested_and_compressed_ones() -> None:
 
     report, site = run_probe(prepare)
     assert report.ok
-    assert {"/one", "/two"} < asked(site)
-    assert "/linked" not in asked(site)
+    assert {"/one", "/two"} < requested_paths(site)
+    assert "/linked" not in requested_paths(site)
 
 
 def test_respects_robots_txt() -> None:
@@ -103,7 +110,7 @@ def test_respects_robots_txt() -> None:
 
     report, site = run_probe(prepare)
     assert report.ok
-    assert asked(site) == {"/robots.txt", "/sitemap.xml", "/", "/open", "/private/allowed"}
+    assert requested_paths(site) == {"/robots.txt", "/sitemap.xml", "/", "/open", "/private/allowed"}
 
 
 def test_does_not_probe_a_site_that_disallows_everything() -> None:
@@ -123,11 +130,11 @@ def test_skips_failing_pages_and_limits_the_page_count(
     def prepare(site: SiteServer) -> None:
         site.link("/gone", "/moved", *(f"/p{number}" for number in range(18)))
         del site.pages["/gone"]
-        site.pages["/moved"] = Answer(302, b"", {"Location": "/login"})
+        site.pages["/moved"] = Reply(302, b"", {"Location": "/login"})
 
     report, site = run_probe(prepare)
     assert report.ok
-    assert len(asked(site) - {"/", "/robots.txt", "/sitemap.xml"}) == 5
+    assert len(requested_paths(site) - {"/", "/robots.txt", "/sitemap.xml"}) == 5
 
 
 FAULTS = [
@@ -153,7 +160,7 @@ def test_detects_every_fault(fault: Fault, kind: FailureKind) -> None:
 def test_accepts_a_page_that_never_had_a_closing_tag() -> None:
     def prepare(site: SiteServer) -> None:
         site.link("/fragment")
-        site.pages["/fragment"] = Answer(200, b"<p>no end", {"Content-Type": "text/html"})
+        site.pages["/fragment"] = Reply(200, b"<p>no end", {"Content-Type": "text/html"})
 
     report, _ = run_probe(prepare)
     assert report.ok, report.failures
@@ -166,7 +173,7 @@ def test_stays_below_the_base_url_path() -> None:
 
     report, site = run_probe(prepare, prefix="/shop")
     assert report.ok
-    assert asked(site) == {"/robots.txt", "/sitemap.xml", "/shop/", "/shop/a"}
+    assert requested_paths(site) == {"/robots.txt", "/sitemap.xml", "/shop/", "/shop/a"}
 
 
 @pytest.mark.parametrize(
@@ -188,7 +195,7 @@ def test_stays_below_the_base_url_path() -> None:
     ],
 )
 def test_classifies_read_only_urls(target: str, may: bool) -> None:
-    assert harmless(target) is may
+    assert is_read_only(target) is may
 
 
 def test_ignores_other_hosts_and_schemes() -> None:
@@ -199,28 +206,28 @@ def test_ignores_other_hosts_and_schemes() -> None:
         "javascript:x()",
         "http://[",
     ):
-        assert target_of(location, BASE, HOSTS) is None
-    assert target_of("HTTP://SHOP.example/a b", BASE, HOSTS) is None
-    assert target_of("../a?x=1#top", BASE + "b/c", HOSTS) == "/a?x=1"
-    assert targets_of(["/a", "/a#2", "a"], BASE, HOSTS, robots_of("")) == ["/a"]
+        assert local_target(location, BASE, HOSTS) is None
+    assert local_target("HTTP://SHOP.example/a b", BASE, HOSTS) is None
+    assert local_target("../a?x=1#top", BASE + "b/c", HOSTS) == "/a?x=1"
+    assert allowed_targets(["/a", "/a#2", "a"], BASE, HOSTS, parse_robots("")) == ["/a"]
 
 
 def test_ignores_nofollow_links() -> None:
     text = '<a href="/a">a</a><a rel="nofollow" href="/b">b</a><a download href="/c">c</a><link href="/d"><a>no</a>'
-    assert links_of(text) == ["/a"]
+    assert extract_links(text) == ["/a"]
 
 
 def test_parses_robots_txt_rules() -> None:
-    own = robots_of(
+    own = parse_robots(
         "User-agent: *\nDisallow: /\n\nUser-agent: other\nUser-agent: Trivet-Probe\nDisallow: /x$\nAllow: /\n"
     )
     assert own.allows("/") and own.allows("/xy") and not own.allows("/x")
-    everybody = robots_of(
+    everybody = parse_robots(
         "nonsense\nUser-agent: *\nDisallow:\nCrawl-delay: 1\nDisallow: /*.php\nSitemap: https://a/s.xml"
     )
     assert everybody.allows("/a") and not everybody.allows("/b/c.php?d=1")
     assert everybody.sitemaps == ("https://a/s.xml",)
-    assert robots_of("User-agent: somebody\nDisallow: /").allows("/")
+    assert parse_robots("User-agent: somebody\nDisallow: /").allows("/")
 
 
 def test_invalid_sitemap_has_no_locations() -> None:

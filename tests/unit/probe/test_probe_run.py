@@ -21,10 +21,10 @@ from trivet.cli.output import output_for
 from trivet.cli.probe import show_report
 from trivet.errors import InputError
 from trivet.probe import FailureKind, Probe, ProbeError, ProbeReport, ProbeSettings
-from trivet.probe.contract import Exchange, Session
 from trivet.probe.failures import RequestFailed
 from trivet.probe.http import Endpoint
-from trivet.probe.load import Visitor
+from trivet.probe.load import VirtualClient
+from trivet.probe.workload import Exchange, Session
 from trivet.probe.workloads.demo import DEMO
 
 pytestmark = pytest.mark.slow
@@ -369,7 +369,7 @@ def test_does_not_send_a_request_past_its_deadline() -> None:
     async def run() -> int:
         async with ShopServer() as shop:
             endpoint = await Endpoint.resolve(shop.url, host=None, insecure=False)
-            visitor = Visitor(endpoint, Session(), keep_alive=True, connect_timeout=1.0)
+            visitor = VirtualClient(endpoint, Session(), keep_alive=True, connect_timeout=1.0)
             exchange = Exchange("home", "GET", "/", lambda response: None)
             with pytest.raises(RequestFailed, match="timeout: timed out before it was sent"):
                 await visitor.perform(exchange, asyncio.get_running_loop().time() - 0.001)

@@ -160,12 +160,12 @@ def test_warns_about_unknown_and_unsupported_keys(tmp_path: Path) -> None:
     "spec", ["* * * * *", "*/5 * * * *", "0/5 * * * *", "1,15 7-16 * * Sat", "H 3 * jan-mar 1-5/2"]
 )
 def test_accepts_real_world_cron_expressions(spec: str) -> None:
-    assert cron.problem(spec) is None
+    assert cron.find_error(spec) is None
 
 
 @pytest.mark.parametrize("spec", ["", "* * * *", "* * * * * *", "60 * * * *", "*/0 * * * *", "5-1 * * * *", "@daily"])
 def test_rejects_cron_expressions_that_never_run(spec: str) -> None:
-    assert cron.problem(spec) is not None
+    assert cron.find_error(spec) is not None
 
 
 @given(st.dictionaries(st.sampled_from(sorted(FILES)), st.text(alphabet="nametype:php8 -[]{}'\"\n*&", max_size=60)))

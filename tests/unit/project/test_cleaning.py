@@ -17,7 +17,7 @@ from trivet.release.project.cleaning import Method, preset
 FILE = ".trivet/cleaning.yaml"
 
 
-def said(folder: Path, text: str) -> Path:
+def write_rules(folder: Path, text: str) -> Path:
     return write(folder, {**FILES, FILE: text})
 
 
@@ -34,7 +34,7 @@ tables:
   report_event: {columns: {store_id: "null"}}
 target: {after: [true]}
 """
-    rules = cleaning_rules(said(tmp_path, text))
+    rules = cleaning_rules(write_rules(tmp_path, text))
     assert rules is not None and not check(tmp_path).errors
     customer = {name: method for name, (method, _place) in rules.tables["customer_entity"].columns.items()}
     assert (customer["email"], customer["lastname"]) == (Method.EMAIL, Method.KEEP)
@@ -56,7 +56,7 @@ target: {after: [true]}
     ],
 )
 def test_reports_errors_with_their_location(tmp_path: Path, text: str, told: str) -> None:
-    folder = said(tmp_path, text)
+    folder = write_rules(tmp_path, text)
     assert check(folder).errors[0].text.startswith(f"{FILE}:{told}")
     with pytest.raises(InputError) as error:
         cleaning_rules(folder)

@@ -17,7 +17,7 @@ def read(name: str, **options: object) -> Project:
     return check(SETS / name, **options)  # type: ignore[arg-type]
 
 
-def told(findings: object) -> list[tuple[str, int, str]]:
+def locations(findings: object) -> list[tuple[str, int, str]]:
     return [(item.file, item.line, item.key) for item in findings]  # type: ignore[attr-defined]
 
 
@@ -68,7 +68,7 @@ def told(findings: object) -> list[tuple[str, int, str]]:
 )
 def test_an_accepted_set_has_exactly_these_warnings(name: str, warnings: list[tuple[str, int, str]]) -> None:
     project = read(name)
-    assert (project.errors, told(project.warnings)) == ((), warnings)
+    assert (project.errors, locations(project.warnings)) == ((), warnings)
 
 
 def test_current_magento_project() -> None:
@@ -203,7 +203,7 @@ def test_tab_error_shows_the_line() -> None:
 
 def test_reports_all_unknown_relationship_targets() -> None:
     project = read("10-typo-in-relationship")
-    assert told(project.errors) == [
+    assert locations(project.errors) == [
         (".magento.app.yaml", 8, "relationships.redis-session"),
         (".magento.app.yaml", 9, "relationships.opensearch"),
         (".magento.app.yaml", 10, "relationships.rabbitmq"),
@@ -226,7 +226,7 @@ def test_reports_a_duplicate_key() -> None:
 
 def test_many_mistakes_at_once() -> None:
     project = read("12-many-mistakes-at-once")
-    assert told(project.errors) == [
+    assert locations(project.errors) == [
         (".magento.app.yaml", 2, "type"),
         (".magento.app.yaml", 12, "disk"),
         (".magento.app.yaml", 17, "mounts.../media"),

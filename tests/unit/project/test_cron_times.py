@@ -11,11 +11,11 @@ import pytest
 
 from trivet.node.services.application.cron.state import due_minutes
 from trivet.node.services.application.schedule import Cron
-from trivet.release.project.cron import any_day, times
+from trivet.release.project.cron import expand, matches_either_day
 
 
 def cron(spec: str) -> Cron:
-    return Cron("job", "true", times(spec, "shop/job"), any_day(spec), 60, 10)
+    return Cron("job", "true", expand(spec, "shop/job"), matches_either_day(spec), 60, 10)
 
 
 def at(text: str) -> int:
@@ -93,11 +93,11 @@ def test_clock_changes_neither_skip_nor_repeat_a_run(
 
 
 def test_h_is_stable_and_within_its_bounds() -> None:
-    assert times("H * * * *", "one") == times("H * * * *", "one")
-    assert len({times("H * * * *", f"shop/{number}")[0] for number in range(50)}) > 10
-    (minute,) = times("H(10-19) * * * *", "one")[0]
+    assert expand("H * * * *", "one") == expand("H * * * *", "one")
+    assert len({expand("H * * * *", f"shop/{number}")[0] for number in range(50)}) > 10
+    (minute,) = expand("H(10-19) * * * *", "one")[0]
     assert 10 <= minute <= 19
-    minutes = times("H/15 * * * *", "one")[0]
+    minutes = expand("H/15 * * * *", "one")[0]
     assert len(minutes) == 4 and minutes[1] - minutes[0] == 15
 
 

@@ -17,14 +17,14 @@ import yaml
 
 from tests.unit.deploy.test_compose import DOMAIN, environment, release
 from tests.unit.project.test_check import write
-from trivet.branches.deploy import disks_of
-from trivet.changes.deploy.compose import Composed, compose
+from trivet.branches.deploy import disk_quotas
+from trivet.changes.deploy.compose import DeployConfiguration, compose
 from trivet.node.specs.registry import terms_of
 from trivet.release.build import BuildSettings, tree_of_directory
 from trivet.release.build.build import _configure, _run_hook
+from trivet.release.build.context import ENVIRONMENT_SCRIPT, BuildContext
 from trivet.release.build.dependencies import install_dependencies, install_packages
-from trivet.release.build.recipe import needs_of
-from trivet.release.build.work import ENVIRONMENT, Work
+from trivet.release.build.recipe import builder_spec
 from trivet.release.project import Project, check, keys
 from trivet.release.project.check import cleaning_rules
 
@@ -99,7 +99,7 @@ def project_of(folder: Path, *changes: Edits) -> Project:
     return check(write(folder, {**OTHER_FILES, **tagged}), environment="test", domains=[DOMAIN])
 
 
-def composed(project: Project, folder: Path) -> Composed:
+def composed(project: Project, folder: Path) -> DeployConfiguration:
     base = environment()
     variables = {**base.variables, "trivet_application": {"user": "shop", "name": "shop"}}
     variables["trivet_application"]["health_page"] = project.own("shop").health_page
@@ -122,16 +122,16 @@ def built(project: Project, folder: Path) -> object:
     """Return the builder's image, files and commands, but not its variables, which contain the whole file."""
     application, settings, builder = project.applications[0], BuildSettings(), Mock()
     builder.execute.return_value = 0
-    needs, contents = needs_of(application, settings), tree_of_directory(folder).contents(application.root)
-    work = Work(builder, application, settings, needs, contents, folder, Mock())
+    needs, contents = builder_spec(application, settings), tree_of_directory(folder).contents(application.root)
+    work = BuildContext(builder, application, settings, needs, contents, folder, Mock())
     for step in (_configure, install_dependencies, install_packages, _run_hook):
         step(work)
-    calls = [(name, arguments) for name, arguments, _ in builder.mock_calls if arguments[:1] != (ENVIRONMENT,)]
+    calls = [(name, arguments) for name, arguments, _ in builder.mock_calls if arguments[:1] != (ENVIRONMENT_SCRIPT,)]
     return needs.image, sorted(contents.files), calls
 
 
 def quotas(project: Project, _folder: Path) -> object:
-    return disks_of(cast(Any, SimpleNamespace(project=project, application=project.applications[0])))
+    return disk_quotas(cast(Any, SimpleNamespace(project=project, application=project.applications[0])))
 
 
 def for_ece_tools(project: Project, folder: Path) -> object:
@@ -392,7 +392,7 @@ def test_a_key_of_a_location_takes_effect_or_warns_in_a_rule(tmp_path: Path, pat
     rule = (*LOCATION, "rules", "txt$")
     without = project_of(tmp_path, {rule: {}})
     changed = project_of(tmp_path, {(*rule, *name): CASES[APP][path].value})
-    if name[0] in keys.names(keys.ANSWERS):
+    if name[0] in keys.names(keys.LOCATION_SETTINGS):
         assert changed.warnings == () and deployed(changed, tmp_path) != deployed(without, tmp_path)
     else:
         assert [item.key for item in changed.warnings] == [f"web.locations./.rules.txt$.{name[0]}"]

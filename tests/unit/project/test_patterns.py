@@ -5,7 +5,13 @@ from __future__ import annotations
 
 import pytest
 
-from trivet.release.project.patterns import filled, pattern, problem, references, unknown
+from trivet.release.project.patterns import (
+    convert_pattern,
+    find_syntax_error,
+    group_references,
+    substitute_groups,
+    undefined_groups,
+)
 
 
 @pytest.mark.parametrize(
@@ -19,14 +25,14 @@ from trivet.release.project.patterns import filled, pattern, problem, references
     ],
 )
 def test_groups_are_renamed_for_nginx(written: str, numbered: bool, wanted: str) -> None:
-    assert pattern(written, numbered=numbered).text == wanted
+    assert convert_pattern(written, numbered=numbered).text == wanted
 
 
 def test_substitutes_groups_by_name_and_number() -> None:
-    variables = pattern("^/(?<a>.)/(.)", numbered=True).variables
-    assert filled("/$a-$1/${a}x$2z", variables) == "/${t_a}-${t_a}/${t_a}x${t_2}z"
-    assert references("$1a$b_c") == ("1", "b_c")
-    assert unknown("/$a$3$", "(?<a>x)") == ("3", "$") and unknown("/$a", None) == ("a",)
+    variables = convert_pattern("^/(?<a>.)/(.)", numbered=True).variables
+    assert substitute_groups("/$a-$1/${a}x$2z", variables) == "/${t_a}-${t_a}/${t_a}x${t_2}z"
+    assert group_references("$1a$b_c") == ("1", "b_c")
+    assert undefined_groups("/$a$3$", "(?<a>x)") == ("3", "$") and undefined_groups("/$a", None) == ("a",)
 
 
 @pytest.mark.parametrize(
@@ -45,9 +51,9 @@ def test_substitutes_groups_by_name_and_number() -> None:
     ],
 )
 def test_accepts_a_valid_pattern(written: str) -> None:
-    assert problem(written) is None
+    assert find_syntax_error(written) is None
 
 
 @pytest.mark.parametrize("written", ["*.css", "a|+b", "(a", "a)(", "[a-z", "a\\"])
 def test_detects_common_syntax_errors(written: str) -> None:
-    assert "is not a valid regular expression" in str(problem(written))
+    assert "is not a valid regular expression" in str(find_syntax_error(written))

@@ -27,7 +27,7 @@ def warned(project):
     return [finding.file for finding in project.warnings]
 
 
-def own(text):
+def trivet_yaml(text):
     return {".trivet.yaml": f"applications:\n  magento:\n    {text}\n"}
 
 
@@ -155,7 +155,7 @@ def test_reads_all_files_in_an_ignored_directory(tmp_path):
         ({f"{THEME}/package.json": "{}"}, "*"),
         (HYVA, ">=20"),
         ({**HYVA, ".nvmrc": "# comment\r\n22\r\n"}, "22"),
-        ({**HYVA, ".nvmrc": "22", **own("nodejs: 24")}, "24"),
+        ({**HYVA, ".nvmrc": "22", **trivet_yaml("nodejs: 24")}, "24"),
     ],
 )
 def test_nodejs_follows_the_project(tmp_path, files, nodejs):
@@ -175,11 +175,13 @@ def test_nodejs_follows_the_project(tmp_path, files, nodejs):
     ],
 )
 def test_a_wrong_setting_is_refused(tmp_path, text, key):
-    assert [error.key for error in check(shop(tmp_path, files=own(text))).errors] == [f"applications.magento.{key}"]
+    assert [error.key for error in check(shop(tmp_path, files=trivet_yaml(text))).errors] == [
+        f"applications.magento.{key}"
+    ]
 
 
 def test_init_changes_nothing_in_the_check_and_overwrites_nothing(tmp_path):
-    settings = own("stores: {de.example: german, 'b2b.{default}': 'website:b2b'}")
+    settings = trivet_yaml("stores: {de.example: german, 'b2b.{default}': 'website:b2b'}")
     before = check(shop(tmp_path, files=settings), domains=["shop.example"])
     assert {"http://de.example/", "https://b2b.shop.example/"} <= {route.url for route in before.routes}
     assert init_project(tmp_path) == [".magento.app.yaml", ".magento/services.yaml", ".magento/routes.yaml"]

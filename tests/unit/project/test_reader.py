@@ -8,14 +8,14 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from trivet.release.project.findings import Report
-from trivet.release.project.reader import evaluated, plain, read
+from trivet.release.project.reader import evaluate_scalar, read, to_plain
 
 
 def value(text: str) -> object:
     report = Report()
     table = read(text.encode(), "file.yaml", report)
     assert report.errors == [] and table is not None
-    return plain(table)
+    return to_plain(table)
 
 
 def error(content: bytes) -> tuple[int, str, str]:
@@ -45,7 +45,7 @@ def error(content: bytes) -> tuple[int, str, str]:
     ],
 )
 def test_plain_scalars_follow_symfony(text: str, wanted: object) -> None:
-    assert evaluated(text) == wanted and type(evaluated(text)) is type(wanted)
+    assert evaluate_scalar(text) == wanted and type(evaluate_scalar(text)) is type(wanted)
 
 
 def test_quoted_scalars_stay_strings() -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from trivet.changes.rollout.priorities import OwnCores, core_priorities
+from trivet.changes.rollout.priorities import DedicatedCores, core_priorities
 from trivet.containers import instances
 from trivet.containers.instances import Instance
 from trivet.errors import InputError
@@ -40,14 +40,14 @@ def test_can_recreate_an_existing_or_missing_machine(
 ) -> None:
     monkeypatch.setattr(LabState, "load", lambda _name: STATE)
     answers = [present]
-    monkeypatch.setattr(instances, "listed", answers.pop)
+    monkeypatch.setattr(instances, "list_instances", answers.pop)
     provider_for(ENVIRONMENT).check_create("lab-1", "6", "10.0.0.11")
     assert answers == [], "Incus was not asked"
 
 
 def test_rejects_the_name_of_another_labs_machine(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(LabState, "load", lambda _name: STATE)
-    monkeypatch.setattr(instances, "listed", lambda: {"lab-1": instance("other")})
+    monkeypatch.setattr(instances, "list_instances", lambda: {"lab-1": instance("other")})
     with pytest.raises(InputError, match="lab-1 already belongs to lab other"):
         provider_for(ENVIRONMENT).check_create("lab-1", "6", "10.0.0.11")
 
@@ -75,7 +75,7 @@ def test_clears_cpu_idle_before_setting_an_allowance(calls: list[tuple[object, .
 def test_only_labs_have_cpu_priorities() -> None:
     assert isinstance(core_priorities(ENVIRONMENT), LabPriorities)
     other = replace(ENVIRONMENT, variables={"trivet_provider": "command"})
-    assert isinstance(core_priorities(other), OwnCores)
+    assert isinstance(core_priorities(other), DedicatedCores)
 
 
 @pytest.mark.parametrize(("allowance", "low"), [("10%", [("idle", "lab-1", True)]), ("100%", [])])
@@ -83,6 +83,6 @@ def test_a_low_priority_survives_a_restart(
     allowance: str, low: list[tuple[object, ...]], calls: list[tuple[object, ...]], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     started = Instance("lab-1", "Running", 1, 1024, "lab", made=True, cpu_allowance=allowance)
-    monkeypatch.setattr(instances, "listed", lambda: {"lab-1": started})
+    monkeypatch.setattr(instances, "list_instances", lambda: {"lab-1": started})
     provider_for(ENVIRONMENT).start(ENVIRONMENT.nodes[0])
     assert calls == [("start", "lab-1"), ("pin",), *low]

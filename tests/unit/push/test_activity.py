@@ -13,8 +13,8 @@ import pytest
 
 from trivet.errors import InputError, LeaseHeld
 from trivet.push import queue as turn
-from trivet.push.activity import DONE, FAILED, REFUSED, RUNNING, Activity, activities, log_of, save
-from trivet.push.queue import Queue, overtaken
+from trivet.push.activity import DONE, FAILED, REFUSED, RUNNING, Activity, activities, read_log, save
+from trivet.push.queue import Queue, find_superseding_push
 from trivet.push.refs import Push
 
 PUSH = Push("production", "shop-live", "", "b" * 40)
@@ -34,7 +34,7 @@ def test_stores_an_activity_with_its_log(tmp_path: Path) -> None:
     (kept,) = activities(tmp_path, "shop-live")
     assert (kept.state, kept.verdict, kept.by, kept.branch) == (DONE, "it serves", "anna", "production")
     assert kept.ended is not None and kept.ended >= kept.began
-    assert log_of(tmp_path, kept.id) == "Building\n"
+    assert read_log(tmp_path, kept.id) == "Building\n"
     assert told == ["Building"]
     assert activities(tmp_path, "other") == []
 
@@ -70,7 +70,7 @@ def test_an_activity_whose_process_was_killed_has_failed(tmp_path: Path) -> None
 def test_reads_logs_of_listed_activities_only(tmp_path: Path, name: str) -> None:
     (tmp_path / "x.log").write_text("secret")
     with pytest.raises(InputError, match="no activity"):
-        log_of(tmp_path, name)
+        read_log(tmp_path, name)
 
 
 def test_a_second_push_waits_and_names_the_first(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -86,10 +86,10 @@ def test_a_second_push_waits_and_names_the_first(tmp_path: Path, monkeypatch: py
     second = begun(tmp_path, [])
 
     def other() -> None:
-        with Queue(tmp_path, "shop-live", 10, say).turn(second.record.id):
+        with Queue(tmp_path, "shop-live", 10, say).lock(second.record.id):
             entered.set()
 
-    with Queue(tmp_path, "shop-live", 10, say).turn(first.record.id):
+    with Queue(tmp_path, "shop-live", 10, say).lock(first.record.id):
         thread = threading.Thread(target=other)
         thread.start()
         assert waits.wait(5)
@@ -104,26 +104,26 @@ def test_waiting_times_out(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> N
     monkeypatch.setattr(turn, "POLL_SECONDS", 0.01)
     told: list[str] = []
     with pytest.raises(LeaseHeld, match="timed out after 0 s waiting for a rollout"):
-        Queue(tmp_path, "e", 0.05, told.append).until(lambda: "a rollout")
+        Queue(tmp_path, "e", 0.05, told.append).wait_for(lambda: "a rollout")
     assert told == ["Waiting for a rollout"]
 
 
 def test_does_not_wait_for_another_environment(tmp_path: Path) -> None:
     told: list[str] = []
-    with Queue(tmp_path, "a", 1, told.append).turn("1"), Queue(tmp_path, "b", 1, told.append).turn("2"):
+    with Queue(tmp_path, "a", 1, told.append).lock("1"), Queue(tmp_path, "b", 1, told.append).lock("2"):
         assert told == []
 
 
 def test_detects_a_push_superseded_while_waiting(tmp_path: Path) -> None:
     own = begun(tmp_path, [])
     faster = begun(tmp_path, [], new="c" * 40)
-    assert overtaken(own.record, activities(tmp_path)) is None
+    assert find_superseding_push(own.record, activities(tmp_path)) is None
     faster.end(FAILED, "")
-    assert overtaken(own.record, activities(tmp_path)) is None
+    assert find_superseding_push(own.record, activities(tmp_path)) is None
     faster.record.state = DONE
     save(tmp_path, faster.record)
-    found = overtaken(own.record, activities(tmp_path))
+    found = find_superseding_push(own.record, activities(tmp_path))
     assert found is not None and found.id == faster.record.id
     # A push that builds on the other one may continue.
     own.record.old = "c" * 40
-    assert overtaken(own.record, activities(tmp_path)) is None
+    assert find_superseding_push(own.record, activities(tmp_path)) is None

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from trivet.errors import InputError
-from trivet.model.roles import ADMIN, CONTRIBUTOR, PERSON_VARIABLE, Administrator, from_variable, to_variable
+from trivet.model.roles import ADMIN, CONTRIBUTOR, USER_VARIABLE, Administrator, decode_user, encode_user
 from trivet.operations.integration import acting_person
 from trivet.push.merge import Branches
 from trivet.push.settings import Project
@@ -22,35 +22,35 @@ SHOP = Project("shop", {"main": "production"}, ("anna", "eve@example.com"), True
 @pytest.mark.parametrize("name", ["ben@example.com", "root@grid", "@", "administrator", ""])
 def test_no_name_makes_a_user_an_administrator(name: str) -> None:
     with pytest.raises(InputError, match="has no project shop"):
-        SHOP.need(name, CONTRIBUTOR, "main")
-    SHOP.need(Administrator(name), ADMIN, "main")
+        SHOP.require_role(name, CONTRIBUTOR, "main")
+    SHOP.require_role(Administrator(name), ADMIN, "main")
 
 
 def test_roles_apply_to_email_addresses() -> None:
     with pytest.raises(InputError, match=r"eve@example.com has the role viewer on main"):
-        SHOP.need("eve@example.com", CONTRIBUTOR, "main")
+        SHOP.require_role("eve@example.com", CONTRIBUTOR, "main")
 
 
 def test_passes_the_type_to_another_process() -> None:
     for who in (Administrator("ben@laptop"), "anna", "eve@example.com", ""):
-        heard = from_variable(to_variable(who))
+        heard = decode_user(encode_user(who))
         assert heard == who and type(heard) is type(who)
     with pytest.raises(InputError, match="not a valid user name"):
-        to_variable("administrator:eve")
+        encode_user("administrator:eve")
     # Only the name is stored.
     assert type(json.loads(json.dumps(Administrator("ben@laptop")))) is str
 
 
 def test_a_local_user_is_an_administrator(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("SSH_CONNECTION", raising=False)
-    monkeypatch.delenv(PERSON_VARIABLE, raising=False)
+    monkeypatch.delenv(USER_VARIABLE, raising=False)
     assert isinstance(acting_person(), Administrator)
     for told in ("anna", "eve@example.com"):
-        monkeypatch.setenv(PERSON_VARIABLE, told)
+        monkeypatch.setenv(USER_VARIABLE, told)
         assert type(acting_person()) is str
     # The format that an earlier controller sends.
     monkeypatch.setenv("SSH_CONNECTION", "192.0.2.1 1 192.0.2.2 22")
-    monkeypatch.setenv(PERSON_VARIABLE, "ben@laptop")
+    monkeypatch.setenv(USER_VARIABLE, "ben@laptop")
     assert isinstance(acting_person(), Administrator)
 
 
@@ -59,10 +59,10 @@ def test_the_hook_recognizes_an_administrators_merge(tmp_path: Path) -> None:
     subprocess.run(["git", "init", "--quiet", "--bare", str(bare)], check=True)
     tree = subprocess.run(["git", "-C", str(bare), "mktree"], input="", capture_output=True, text=True, check=True)
     branches = Branches(bare, Administrator("ben@laptop"))
-    commit = branches._must("commit-tree", tree.stdout.strip(), "-m", "one").strip()
-    branches._must("update-ref", "refs/heads/main", commit)
-    other = branches._must("commit-tree", tree.stdout.strip(), "-p", commit, "-m", "two").strip()
-    branches._must("update-ref", "refs/heads/feature", other)
+    commit = branches._git_output("commit-tree", tree.stdout.strip(), "-m", "one").strip()
+    branches._git_output("update-ref", "refs/heads/main", commit)
+    other = branches._git_output("commit-tree", tree.stdout.strip(), "-p", commit, "-m", "two").strip()
+    branches._git_output("update-ref", "refs/heads/feature", other)
     source = Path(__file__).parents[3] / "src"
     program = "from trivet.operations.push import pusher; who = pusher(); print(type(who).__name__, who)"
     hook = bare / "hooks" / "pre-receive"

@@ -7,7 +7,7 @@ import os
 
 import pytest
 
-from trivet.operations.push import ClientGone, Output
+from trivet.operations.push import ClientDisconnected, Output
 from trivet.push import client
 from trivet.push.client import Client
 
@@ -26,18 +26,18 @@ def test_fails_on_a_closed_pipe() -> None:
 
 
 def test_times_out_if_the_client_stops_reading(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(client, "PATIENCE_SECONDS", 0.05)
+    monkeypatch.setattr(client, "WRITE_TIMEOUT_SECONDS", 0.05)
     _reader, writer = os.pipe()
     with pytest.raises(TimeoutError):
         Client(writer).write("x" * 200_000)
 
 
 def test_detects_a_closed_connection(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(client, "_comes_from_server", lambda: True)
+    monkeypatch.setattr(client, "_has_sshd_ancestor", lambda: True)
     _reader, writer = os.pipe()
     connected = Client(writer)
     connected.write("x")
-    monkeypatch.setattr(client, "_comes_from_server", lambda: False)
+    monkeypatch.setattr(client, "_has_sshd_ancestor", lambda: False)
     with pytest.raises(ConnectionError):
         connected.write("y")
 
@@ -52,7 +52,7 @@ def test_a_lost_client_interrupts_only_interruptible_steps() -> None:
 
     output = Output(write)
     output("one")
-    with pytest.raises(ClientGone):
+    with pytest.raises(ClientDisconnected):
         output("gone")
     output("two")
     output = Output(write, committed=True)

@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from trivet.errors import InputError
-from trivet.push.command import allowed, asked, environment_of
+from trivet.push.command import accessible_project, git_environment, parse_git_command
 from trivet.push.settings import Project, Settings
 
 SETTINGS = Settings(
@@ -28,7 +28,7 @@ SETTINGS = Settings(
     ],
 )
 def test_parses_git_commands(command: str, verb: str) -> None:
-    assert asked(command) == (verb, "shop")
+    assert parse_git_command(command) == (verb, "shop")
 
 
 @pytest.mark.parametrize(
@@ -65,14 +65,14 @@ def test_parses_git_commands(command: str, verb: str) -> None:
 )
 def test_everything_else_is_refused(command: str) -> None:
     with pytest.raises(InputError, match="git push"):
-        asked(command)
+        parse_git_command(command)
 
 
 @given(st.text())
 def test_no_input_yields_an_invalid_project_name(text: str) -> None:
     for command in (text, f"git-receive-pack '{text}'", f"git-receive-pack {text}"):
         try:
-            verb, project = asked(command)
+            verb, project = parse_git_command(command)
         except InputError:
             continue
         assert verb in ("receive-pack", "upload-pack")
@@ -80,20 +80,20 @@ def test_no_input_yields_an_invalid_project_name(text: str) -> None:
 
 
 def test_hides_other_users_projects() -> None:
-    assert allowed(SETTINGS, "anna", "shop").name == "shop"
+    assert accessible_project(SETTINGS, "anna", "shop").name == "shop"
     told = []
     for name in ("blog", "nothing"):
         with pytest.raises(InputError) as refused:
-            allowed(SETTINGS, "anna", name)
+            accessible_project(SETTINGS, "anna", name)
         told.append(refused.value.message.replace(name, "X"))
     assert told[0] == told[1] == "anna has no project X; available: shop"
 
 
 def test_passes_only_the_protocol_version_to_git() -> None:
     given_by_client = {"GIT_PROTOCOL": "version=2", "GIT_DIR": "/", "LD_PRELOAD": "/x", "PATH": "/evil", "HOME": "/h"}
-    made = environment_of(given_by_client, "anna")
+    made = git_environment(given_by_client, "anna")
     assert made["GIT_PROTOCOL"] == "version=2"
     assert made["TRIVET_PUSHER"] == "anna"
     assert set(made) == {"GIT_PROTOCOL", "TRIVET_PUSHER", "PATH", "HOME", "LANG"}
     assert "evil" not in made["PATH"]
-    assert "GIT_PROTOCOL" not in environment_of({"GIT_PROTOCOL": "version=2; id"}, "anna")
+    assert "GIT_PROTOCOL" not in git_environment({"GIT_PROTOCOL": "version=2; id"}, "anna")

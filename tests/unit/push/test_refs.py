@@ -7,7 +7,7 @@ import pytest
 
 from trivet.branches.names import environment_id
 from trivet.errors import InputError
-from trivet.push.refs import Push, push_of, refs_of
+from trivet.push.refs import Push, parse_refs, resolve_push
 from trivet.push.settings import Project
 
 NONE, OLD, NEW = "0" * 40, "a" * 40, "b" * 40
@@ -15,7 +15,7 @@ SHOP = Project("shop", {"production": "production", "staging": "qa"}, ("anna",))
 
 
 def push(*lines: str) -> Push | None:
-    return push_of(refs_of(f"{line}\n" for line in lines), SHOP)
+    return resolve_push(parse_refs(f"{line}\n" for line in lines), SHOP)
 
 
 def test_maps_a_branch_to_its_environment() -> None:
@@ -81,10 +81,10 @@ def test_rejects_an_invalid_hook_line(line: str) -> None:
 
 def test_integration_gives_each_other_branch_an_environment() -> None:
     project = Project("shop", {"production": "production"}, ("anna",), integration=True)
-    push = push_of(refs_of([f"{NONE} {NEW} refs/heads/feature/x"]), project)
+    push = resolve_push(parse_refs([f"{NONE} {NEW} refs/heads/feature/x"]), project)
     assert push is not None
     assert (push.branch, push.environment) == ("feature/x", environment_id("shop", "feature/x"))
-    mapped = push_of(refs_of([f"{NONE} {NEW} refs/heads/production"]), project)
+    mapped = resolve_push(parse_refs([f"{NONE} {NEW} refs/heads/production"]), project)
     assert mapped is not None and mapped.environment == "production"
     with pytest.raises(InputError, match="refs/notes/commits is not mapped to an environment"):
-        push_of(refs_of([f"{NONE} {NEW} refs/notes/commits"]), project)
+        resolve_push(parse_refs([f"{NONE} {NEW} refs/notes/commits"]), project)

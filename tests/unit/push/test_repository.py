@@ -51,10 +51,10 @@ def test_a_commit_in_quarantine_is_read(bare: Path, monkeypatch: pytest.MonkeyPa
     # The variables that Git sets for a hook.
     monkeypatch.setenv("GIT_QUARANTINE_PATH", str(quarantine))
     monkeypatch.setenv("GIT_DIR", str(bare.parent / "nowhere"))
-    with repository.opened(bare, str(quarantine)) as objects:
-        assert repository.commits(objects, "", new) == 2
-        assert repository.commits(objects, old, new) == 1
-        assert repository.commits(objects, new, new) == 0
+    with repository.open_objects(bare, str(quarantine)) as objects:
+        assert repository.count_commits(objects, "", new) == 2
+        assert repository.count_commits(objects, old, new) == 1
+        assert repository.count_commits(objects, new, new) == 0
         with tree_of_commit(objects, new) as tree:
             assert (tree.directory / "file").read_text() == "two"
     assert repository.ALTERNATES not in os.environ
@@ -71,7 +71,7 @@ def test_runs_no_program_from_the_repositorys_configuration(bare: Path, tmp_path
         git(bare, "config", key, str(program))
     (bare / "info").mkdir(exist_ok=True)
     (bare / "info" / "attributes").write_text("* filter=x\n")
-    with repository.opened(bare, "") as objects, tree_of_commit(objects, new) as tree:
+    with repository.open_objects(bare, "") as objects, tree_of_commit(objects, new) as tree:
         assert (tree.directory / "file").read_text() == "two"
     assert not mark.exists()
 
@@ -80,7 +80,7 @@ def test_runs_no_program_from_the_repositorys_configuration(bare: Path, tmp_path
 def test_rejects_a_quarantine_outside_the_repository(bare: Path, quarantine: str) -> None:
     with (
         pytest.raises(InputError, match=r"is not an object directory of shop\.git"),
-        repository.opened(bare, quarantine),
+        repository.open_objects(bare, quarantine),
     ):
         pass
 
@@ -90,6 +90,6 @@ def test_rejects_a_symlink_as_quarantine(bare: Path, tmp_path: Path) -> None:
     (bare / "objects" / "tmp_objdir-x").symlink_to(tmp_path / "other")
     with (
         pytest.raises(InputError, match="is not an object directory"),
-        repository.opened(bare, str(bare / "objects" / "tmp_objdir-x")),
+        repository.open_objects(bare, str(bare / "objects" / "tmp_objdir-x")),
     ):
         pass

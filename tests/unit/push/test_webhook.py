@@ -19,7 +19,7 @@ import pytest
 
 from trivet.push import webhook
 from trivet.push.settings import Project
-from trivet.push.webhook import Follower, PushEvent, Receiver, bring
+from trivet.push.webhook import MirrorQueue, PushEvent, WebhookServer, mirror_branch
 
 SECRET = "a secret of the project"
 ZEROS = "0" * 40
@@ -101,7 +101,9 @@ def hook(tmp_path: Path) -> Iterator[Hook]:
     decides.chmod(0o755)
     (folder / "shop").write_text(SECRET + "\n")
     project = Followed("shop", {}, ("anna",), True, origin=str(work), place=here)
-    receiver = Receiver(0, {"shop": project}, folder, Follower(lambda one, word: bring(one, word, folder)))
+    receiver = WebhookServer(
+        0, {"shop": project}, folder, MirrorQueue(lambda one, word: mirror_branch(one, word, folder))
+    )
     threading.Thread(target=receiver.serve_forever, daemon=True).start()
     yield Hook(receiver.server_address[1], work, here)
     receiver.shutdown()
@@ -177,7 +179,7 @@ def test_a_push_rejected_by_the_hook_changes_nothing(hook: Hook) -> None:
 def test_rejects_an_oversized_body_without_reading_it(hook: Hook) -> None:
     connection = http.client.HTTPConnection("127.0.0.1", hook.port, timeout=10)
     connection.putrequest("POST", "/webhook/shop")
-    connection.putheader("Content-Length", str(webhook.LARGEST_BYTES + 1))
+    connection.putheader("Content-Length", str(webhook.MAX_BODY_BYTES + 1))
     connection.endheaders()
     assert connection.getresponse().status == 413
 
@@ -192,12 +194,12 @@ def test_mirrors_branches_in_parallel_and_each_in_order() -> None:
             assert go.wait(10)
         done.append(f"{word.branch} {word.by}")
 
-    follower = Follower(slow)
-    follower.take(project, PushEvent("slow", "1"))
+    follower = MirrorQueue(slow)
+    follower.submit(project, PushEvent("slow", "1"))
     assert first.wait(10)
     for number in ("2", "3", "4"):
-        follower.take(project, PushEvent("slow", number))
-    follower.take(project, PushEvent("other", "1"))
+        follower.submit(project, PushEvent("slow", number))
+    follower.submit(project, PushEvent("other", "1"))
     until(lambda: done == ["other 1"])
     go.set()
     until(lambda: done == ["other 1", "slow 1", "slow 4"])

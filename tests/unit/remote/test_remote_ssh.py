@@ -227,7 +227,7 @@ def test_closes_the_connection_to_a_single_node(ssh: Callable[[str], Path]) -> N
     with Nodes(ENVIRONMENT) as nodes:
         nodes.run_on(ENVIRONMENT.nodes, ["true"])
         kept = {options(words)["ControlPath"] for words in calls(log) if words[-2].endswith("192.0.2.2")}
-        nodes.hang_up(ENVIRONMENT.nodes[1])
+        nodes.disconnect(ENVIRONMENT.nodes[1])
         assert calls(log)[-1] == ["-o", f"ControlPath={kept.pop()}", "-O", "exit", "none"]
 
 
@@ -322,11 +322,11 @@ def test_does_not_use_a_disabled_session(ssh: Callable[[str], Path]) -> None:
     ssh(AGENT)
     node = ENVIRONMENT.nodes[0]
     with Nodes(ENVIRONMENT) as nodes:
-        nodes.want_session(node, False)
+        nodes.set_session_enabled(node, False)
         with nodes.sessions([node]):
-            nodes.want_session(node, False)
+            nodes.set_session_enabled(node, False)
             assert nodes.agent(node, "a") == {"asked": "anew"}
-            nodes.want_session(node, True)
+            nodes.set_session_enabled(node, True)
             assert nodes.agent(node, "a") == {"asked": ["a"]}
 
 
@@ -447,7 +447,7 @@ def test_the_tunnel_check_tolerates_one_node_down_but_not_two(
         if name in away:
             raise RemoteError(name)
 
-    monkeypatch.setattr(tunnels, "_wait_open", wait_open)
+    monkeypatch.setattr(tunnels, "_wait_for_response", wait_open)
     ssh("exit 255")
     away = {"node-1"}
     tunnels.WebTunnels(ENVIRONMENT).check()

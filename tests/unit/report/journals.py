@@ -6,7 +6,7 @@ from __future__ import annotations
 from datetime import UTC, datetime
 from typing import Any
 
-from trivet.probe.report import Failure, Figures, Gap, Latency, Mark, NodeOrders, Orders, ProbeReport, Second
+from trivet.probe.report import Failure, Gap, Latency, Mark, NodeOrders, Orders, ProbeReport, RequestStats, Second
 from trivet.probe.workloads.demo import DEMO
 
 BEGAN = datetime(2026, 11, 24, 8, 0, tzinfo=UTC).timestamp()
@@ -125,9 +125,9 @@ def scaling(kind: str = "scale-out") -> Lines:
     ]
 
 
-def figures(requests: int, failures: int = 0, p99: float = 40.0) -> Figures:
+def figures(requests: int, failures: int = 0, p99: float = 40.0) -> RequestStats:
     kinds = {"status-5xx": failures} if failures else {}
-    return Figures(requests, failures, kinds, Latency(8.0, 20.0, p99, 120.0) if requests > failures else Latency())
+    return RequestStats(requests, failures, kinds, Latency(8.0, 20.0, p99, 120.0) if requests > failures else Latency())
 
 
 def probe(

@@ -25,7 +25,7 @@ from tests.unit.report.journals import (
     whole_journal,
 )
 from trivet.changes.report.change import Ending, Outcome, read_change
-from trivet.changes.report.formatting import answer
+from trivet.changes.report.formatting import headline
 from trivet.changes.report.measured import measure
 from trivet.changes.report.tables import differences, tiles
 from trivet.changes.rollout.change import Change as RollingChange
@@ -50,7 +50,7 @@ def test_a_killed_runner_leaves_a_step_without_an_end() -> None:
     assert change.finished_nodes == ("shop-1",)
     assert change.attempts[-1].ending is Ending.CUT_OFF
     assert change.attempts[-1].seconds is None
-    text = answer(change, None).text
+    text = headline(change, None).text
     assert text.startswith("Not finished: the journal ends at shop-2, step start")
     assert "one of three nodes was done" in text
 
@@ -61,7 +61,7 @@ def test_a_resumed_change_keeps_both_attempts_and_owners() -> None:
     assert change.owners == ("operator@desk:1", "colleague@desk:2")
     assert [item.ending for item in change.of("shop-2", "start")] == [Ending.CUT_OFF, Ending.DONE]
     assert change.seconds is not None and change.seconds > SEVEN_HOURS, "the duration includes the pause"
-    assert "two runs" in answer(change, None).text
+    assert "two runs" in headline(change, None).text
 
 
 @pytest.mark.parametrize(
@@ -82,25 +82,25 @@ def test_a_resumed_change_keeps_both_attempts_and_owners() -> None:
 def test_headline_starts_with_an_unsuccessful_outcome(last: list[dict[str, Any]], outcome: Outcome, words: str) -> None:
     change = read_change([plan(), *steps(BEGAN, ("shop-1",)), *last])
     assert change.outcome is outcome
-    result = answer(change, measure(probe(), change.window))
+    result = headline(change, measure(probe(), change.window))
     assert words in result.text
     assert result.tone != "good"
 
 
 def test_headline_counts_requests_during_the_change() -> None:
     change = read_change(whole_journal())
-    result = answer(change, measure(probe(), change.window))
+    result = headline(change, measure(probe(), change.window))
     assert result.text == "0 of 7,512 requests failed while three nodes went from size 6 to 12 in 5 min 12 s."
     assert result.tone == "good"
 
 
 def test_failures_and_lost_or_unverified_orders_lower_the_tone() -> None:
     change = read_change(whole_journal())
-    failed = answer(change, measure(probe(failures=(failure(50), failure(51))), change.window))
+    failed = headline(change, measure(probe(failures=(failure(50), failure(51))), change.window))
     assert failed.text.startswith("2 of 7,512 requests failed while") and failed.tone == "bad"
-    lost = answer(change, measure(probe(missing=3), change.window))
+    lost = headline(change, measure(probe(missing=3), change.window))
     assert "3 missing" in lost.text and lost.tone == "bad"
-    unsure = answer(change, measure(probe(verified=False), change.window))
+    unsure = headline(change, measure(probe(verified=False), change.window))
     assert "not verified" in unsure.text and unsure.tone == "warning"
 
 
@@ -108,17 +108,17 @@ def test_mentions_failures_outside_the_change() -> None:
     change = read_change(whole_journal())
     data = probe(failures=(failure(5),)).to_json()
     data["phases"]["during"]["failures"] = 0
-    result = answer(change, measure(type(probe()).from_json(data), change.window))
+    result = headline(change, measure(type(probe()).from_json(data), change.window))
     assert "0 of 7,512 requests failed (1 more before or after it)" in result.text
     assert result.tone == "bad"
 
 
 def test_reports_partial_probe_coverage() -> None:
     change = read_change(whole_journal())
-    result = answer(change, measure(probe(seconds=120.0), change.window))
+    result = headline(change, measure(probe(seconds=120.0), change.window))
     assert "in the 36 % of the time that the probe covered" in result.text
     assert result.tone == "warning"
-    other = answer(change, measure(probe(started=BEGAN - 9000), change.window))
+    other = headline(change, measure(probe(started=BEGAN - 9000), change.window))
     assert "availability was not measured" in other.text.lower()
     assert other.tone == "warning"
 
@@ -127,7 +127,7 @@ def test_unhealthy_environment_afterwards_is_bad() -> None:
     lines = whole_journal()
     lines[-2] = snapshot("after", lines[-2]["at"], state="broken")
     change = read_change(lines)
-    result = answer(change, measure(probe(), change.window))
+    result = headline(change, measure(probe(), change.window))
     assert result.text.endswith("but production was broken afterwards.") and result.tone == "bad"
 
 
@@ -143,7 +143,7 @@ def test_unhealthy_environment_afterwards_is_bad() -> None:
 def test_describes_other_kinds_of_change(change: dict[str, Any], words: str) -> None:
     if change["kind"] == "restart":
         change = {**change, "size_before": None, "size_after": None}
-    assert words in answer(read_change(whole_journal(**change)), None).text
+    assert words in headline(read_change(whole_journal(**change)), None).text
 
 
 def test_unknown_kinds_become_events_and_notes_are_kept() -> None:
@@ -163,7 +163,7 @@ keys = ("at", "node", "step", "seconds", "plan", "nodes", "findings", "when", "e
 @given(st.lists(st.fixed_dictionaries({"kind": kinds | anything}, optional=dict.fromkeys(keys, anything)), max_size=6))
 def test_never_raises_on_a_malformed_journal(lines: list[dict[str, Any]]) -> None:
     change = read_change(lines)
-    assert answer(change, None).text.endswith(".")
+    assert headline(change, None).text.endswith(".")
 
 
 @given(st.integers(min_value=0, max_value=len(killed_and_resumed())))
@@ -171,7 +171,7 @@ def test_a_journal_may_end_anywhere(end: int) -> None:
     change = read_change(killed_and_resumed()[:end])
     done = change.outcome is Outcome.DONE
     assert done == (end == len(killed_and_resumed()))
-    assert (answer(change, None).tone == "bad") is False
+    assert (headline(change, None).tone == "bad") is False
 
 
 def test_reads_resize_sizes_from_the_plan() -> None:
@@ -182,7 +182,7 @@ def test_reads_resize_sizes_from_the_plan() -> None:
     assert (change.size_before, change.size_after) == ("6", "12")
     assert (
         "while three nodes went from size 6 to 12 in 5 min 12 s."
-        in answer(change, measure(probe(), change.window)).text
+        in headline(change, measure(probe(), change.window)).text
     )
 
 
@@ -202,7 +202,7 @@ def test_a_restart_has_no_size() -> None:
 )
 def test_a_change_of_web_nodes_counts_them(kind: str, words: str) -> None:
     change = read_change(scaling(kind))
-    assert words in answer(change, None).text.lower()
+    assert words in headline(change, None).text.lower()
     assert change.outcome is Outcome.DONE
     assert change.node_names == change.finished_nodes == WEB_NODES
     assert {item.seconds for item in change.attempts} == {10.0}
@@ -215,7 +215,7 @@ def test_a_step_that_failed_for_all_web_nodes_names_them_all() -> None:
     lines = scaling()[:9]
     failed = {**lines[-1], "at": lines[-1]["at"] + 3, "kind": "failed", "error": "no real page"}
     halted = {"at": failed["at"], "kind": "halted", "error": "gate: no real page", "remaining": list(WEB_NODES)}
-    text = answer(read_change([*lines, failed, halted]), None).text
+    text = headline(read_change([*lines, failed, halted]), None).text
     assert "at shop-web-1, shop-web-2, step readiness check: no real page; none of two web nodes was done." in text
 
 

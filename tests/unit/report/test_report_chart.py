@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 from tests.unit.report.journals import BEGAN, NODES, failure, killed_and_resumed, plan, probe, steps, whole_journal
 from trivet.changes.report.change import read_change
 from trivet.changes.report.chart import LEFT, RIGHT, draw
-from trivet.changes.report.measured import measure, points
+from trivet.changes.report.measured import measure, timeline_points
 from trivet.changes.report.scales import linear_scale, log_scale, place_labels, time_scale
 
 spans = st.lists(st.tuples(st.floats(1e9, 1e9 + 1e5), st.floats(0, 5000)), max_size=8).map(
@@ -31,7 +31,7 @@ def test_time_scale_is_monotonic_and_bounded(active: list[tuple[float, float]], 
 
 @given(spans)
 def test_ticks_keep_their_distance(active: list[tuple[float, float]]) -> None:
-    places = [tick.place for tick in time_scale(active, LEFT, RIGHT).ticks(least_distance=70)]
+    places = [tick.place for tick in time_scale(active, LEFT, RIGHT).ticks(min_distance=70)]
     assert all(other - one >= 70 for one, other in pairwise(places))
 
 
@@ -107,19 +107,19 @@ def test_marks_losses_detected_afterwards() -> None:
 
 
 def test_partial_last_second_is_not_an_outage() -> None:
-    last = points(measure(probe(seconds=320.5), None))[-1]
+    last = timeline_points(measure(probe(seconds=320.5), None))[-1]
     assert last.answered == pytest.approx(24)
-    assert points(measure(probe(seconds=320.2), None))[-1].answered is None
+    assert timeline_points(measure(probe(seconds=320.2), None))[-1].answered is None
 
 
 def test_a_second_without_responses_has_no_latency() -> None:
     found = probe(failures=(failure(50.0),), rate=1)
-    point = points(measure(found, None))[50]
+    point = timeline_points(measure(found, None))[50]
     assert (point.p50_ms, point.p99_ms, point.answered, point.failed) == (None, None, 0, 1)
 
 
 def test_a_long_run_is_drawn_with_few_points_and_loses_no_failure() -> None:
-    found = points(measure(probe(seconds=7200.0, failures=(failure(7001.0),)), None), most=600)
+    found = timeline_points(measure(probe(seconds=7200.0, failures=(failure(7001.0),)), None), max_points=600)
     assert len(found) <= 601
     assert sum(point.failures for point in found) == 1
     assert sum(point.requests for point in found) == sum(second.requests for second in probe(seconds=7200.0).timeline)

@@ -15,7 +15,7 @@ import pytest
 from tests.unit.report.journals import BEGAN, NODES, failure, killed_and_resumed, plan, probe, scaling, whole_journal
 from trivet.changes.report import write_report
 from trivet.errors import TrivetError
-from trivet.probe.report import Described, ProbeReport
+from trivet.probe.report import ProbeReport, WorkloadInfo
 
 HOSTILE = '"><script>alert(1)</script><img src=http://evil.example/x>'
 
@@ -117,7 +117,7 @@ def test_says_when_the_failure_list_is_truncated(tmp_path: Path) -> None:
 
 
 def test_notes_a_read_only_workload(tmp_path: Path) -> None:
-    found = replace(probe(), contract=Described("pages", "pages by GET alone", (), None), orders=None)
+    found = replace(probe(), contract=WorkloadInfo("pages", "pages by GET alone", (), None), orders=None)
     text, document = written(whole_journal(), tmp_path, found)
     shown = Page(text).text
     assert "pages by GET alone (workload pages)" in shown

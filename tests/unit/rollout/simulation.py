@@ -14,7 +14,7 @@ from typing import Any
 
 from tests.unit.environments import NAMES
 from trivet.changes.rollout.change import Change, Kind, Step
-from trivet.changes.rollout.cluster_state import View
+from trivet.changes.rollout.cluster_state import ClusterState
 from trivet.changes.rollout.plan import Roles
 from trivet.errors import ChangeHalted, LeaseHeld, RemoteError
 from trivet.model import Environment, Size
@@ -109,7 +109,7 @@ class Handle:
         self._after = after
         self.count = 0
         self.dead = False
-        self._seen: View | None = None
+        self._seen: ClusterState | None = None
         self._lease_lost = False
 
     def __call__(self, described: Environment) -> Handle:
@@ -213,8 +213,8 @@ class Handle:
         return nullcontext()
 
     @contextmanager
-    def lease(self, owner: str, purpose: str, patience: bool, tell: Callable[[str], None]) -> Iterator[HeldLease]:
-        if self.world.lease and (self.world.lease_alive or not patience):
+    def lease(self, owner: str, purpose: str, take_over: bool, tell: Callable[[str], None]) -> Iterator[HeldLease]:
+        if self.world.lease and (self.world.lease_alive or not take_over):
             raise LeaseHeld(f"another run has the environment: {self.world.lease[0]} for {self.world.lease[1]}")
         self.world.lease, self.world.lease_alive = (owner, purpose), True
         try:
@@ -233,13 +233,13 @@ class Handle:
         if self._lease_lost:
             raise LeaseHeld("the lease could not be renewed")
 
-    def view(self, recent: bool = False) -> View:
+    def view(self, recent: bool = False) -> ClusterState:
         """With `recent`, return the last state seen, however stale it is."""
         if not recent or self._seen is None:
             self._seen = self._look()
         return self._seen
 
-    def _look(self) -> View:
+    def _look(self) -> ClusterState:
         findings: list[Finding] = []
         out: dict[str, str] = {}
         for name, machine in self.world.machines.items():
@@ -264,7 +264,7 @@ class Handle:
             )
             for name in NAMES
         }
-        return View(
+        return ClusterState(
             HealthReport("test", NAMES, (), tuple(findings)),
             roles,
             out,

@@ -12,7 +12,7 @@ from typing import Any, cast
 import trivet.node.agent
 from tests.unit.environments import environment
 from tests.unit.rollout.simulation import Handle, World, change_of
-from trivet.changes.rollout.agents import READ, foreign_agents
+from trivet.changes.rollout.agents import PRINT_AGENT_MAIN, foreign_agents
 from trivet.changes.rollout.change import Kind
 from trivet.changes.rollout.rotations import Rotations
 from trivet.machines.remote import Nodes, RemoteResult
@@ -43,14 +43,14 @@ def test_reports_different_and_missing_agents_but_not_unreachable_nodes() -> Non
     same = RemoteResult("node-1", 0, f"{archive.starter(ROOT)}\n", "")
     other = RemoteResult("node-2", 0, archive.STARTER.format(key="0" * 16), "")
     none = RemoteResult("node-3", 1, "", "No such file or directory")
-    silent = RemoteResult.unreached("node-4", "no route")
+    silent = RemoteResult.unreachable("node-4", "no route")
     assert found(same, other, none, silent) == ("node-2", "node-3")
 
 
 def test_query_prints_the_archive_main_module(tmp_path: Path) -> None:
     path = tmp_path / "agent.pyz"
     path.write_bytes(archive.build(ROOT))
-    question = READ.replace(str(AGENT_ARCHIVE.default), str(path))
+    question = PRINT_AGENT_MAIN.replace(str(AGENT_ARCHIVE.default), str(path))
     answer = subprocess.run([sys.executable, "-I", "-S", "-c", question], capture_output=True, text=True, check=True)
     assert answer.stdout.strip() == archive.starter(ROOT).strip()
     assert zipfile.ZipFile(path).testzip() is None

@@ -91,7 +91,7 @@ def moving(monkeypatch: pytest.MonkeyPatch) -> Any:
 
     def made(ring: Ring) -> GatewayMove:
         monkeypatch.setattr(gateway_move, "time", ring)
-        monkeypatch.setattr(gateway_move, "meanwhile", Later)
+        monkeypatch.setattr(gateway_move, "run_in_background", Later)
         return GatewayMove(ring, "us", lambda _words: None)  # type: ignore[arg-type]
 
     return made

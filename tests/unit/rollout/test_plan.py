@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from trivet.changes.rollout.change import Change, Kind
-from trivet.changes.rollout.plan import Plan, Roles, expected_seconds, ordered
+from trivet.changes.rollout.plan import Plan, Roles, expected_seconds, order_nodes
 
 roles = st.builds(
     Roles,
@@ -20,14 +20,14 @@ roles = st.builds(
 
 @given(st.dictionaries(st.sampled_from(["n1", "n2", "n3"]), roles, min_size=1))
 def test_order_is_complete_and_puts_roles_last(given_roles: dict[str, Roles]) -> None:
-    planned = ordered(given_roles)
+    planned = order_nodes(given_roles)
     assert sorted(node.name for node in planned) == sorted(given_roles)
     counts = [len(given_roles[node.name].reasons()) for node in planned]
     assert counts == sorted(counts)
 
 
 def test_reason_names_the_nodes_roles() -> None:
-    planned = ordered({"n1": Roles(writer=True, gateways=("a", "b"), home="a"), "n2": Roles(), "n3": Roles()})
+    planned = order_nodes({"n1": Roles(writer=True, gateways=("a", "b"), home="a"), "n2": Roles(), "n3": Roles()})
     assert [node.name for node in planned] == ["n2", "n3", "n1"]
     assert "database writer" in planned[2].reason
     assert "another node's gateway address b" in planned[2].reason
@@ -35,7 +35,7 @@ def test_reason_names_the_nodes_roles() -> None:
 
 def test_plan_describes_each_services_actions() -> None:
     change = Change(Kind.RESIZE, ("n1", "n2"), size="12", size_before="6")
-    plan = Plan("production", change, ordered({"n1": Roles(writer=True), "n2": Roles()}), {"drain": 2.0})
+    plan = Plan("production", change, order_nodes({"n1": Roles(writer=True), "n2": Roles()}), {"drain": 2.0})
     data = plan.to_dict()
     assert data["change"]["summary"] == "resize to size 12"
     assert [step["step"] for step in data["steps"]] == [step.value for step in change.steps]

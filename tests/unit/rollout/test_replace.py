@@ -123,7 +123,7 @@ def test_reboots_after_a_kernel_upgrade(
     newest: str, restarted: list[str], world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Plain Debian does not flag that a reboot is required."""
-    monkeypatch.setattr(steps, "look_at", lambda *_: Machine(kernel="6.1.0-1", newest_kernel=newest))
+    monkeypatch.setattr(steps, "collect_facts", lambda *_: Machine(kernel="6.1.0-1", newest_kernel=newest))
     apply(world, Change(Kind.PATCH, (NODE.name,)), Step.PATCH)
     assert world.done == ["play rotation/patch.yml", *restarted]
 
@@ -196,12 +196,12 @@ def test_a_restart_of_the_services_needs_no_provider(monkeypatch: pytest.MonkeyP
 
 @pytest.mark.parametrize(("limit", "halts"), [(60.0, False), (0.0, True)])
 def test_a_resized_machine_may_be_slow_to_accept_ssh(world: World, monkeypatch, limit: float, halts: bool) -> None:
-    timeout = RemoteResult.unreached(NODE.name, "Connection timed out during banner exchange")
+    timeout = RemoteResult.unreachable(NODE.name, "Connection timed out during banner exchange")
     results = iter([timeout, timeout, RemoteResult(NODE.name, 0, "4\n7680\n", "")])
     world.run = lambda *_arguments: next(results)
     world.resize = lambda *_arguments: None
     world.target = size_named
-    monkeypatch.setattr(steps, "LOOK_SECONDS", 0.0)
+    monkeypatch.setattr(steps, "POLL_SECONDS", 0.0)
     monkeypatch.setattr(steps, "BOOT_SECONDS", limit)
     with pytest.raises(ChangeHalted, match="banner exchange") if halts else nullcontext():
         apply(world, Change(Kind.RESIZE, (NODE.name,), size="12"), Step.RESIZE)

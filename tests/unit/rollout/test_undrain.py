@@ -41,7 +41,7 @@ class World:
 
     def asked(self, node: Node, words: Sequence[str], _timeout: float) -> RemoteResult:
         self.told.append(f"{node.name} {' '.join(words)}")
-        return RemoteResult.unreached(node.name, "no route to host")
+        return RemoteResult.unreachable(node.name, "no route to host")
 
     def at_once(self, question: Callable[[Node], Any], nodes: Iterable[Node]) -> list[Any]:
         return [question(node) for node in nodes]

@@ -12,10 +12,10 @@ import pytest
 from tests.unit.environments import NAMES, environment
 from tests.unit.rollout.simulation import Handle, World, change_of
 from trivet.changes.rollout.change import Change, Kind, Step
-from trivet.changes.rollout.cluster_state import releases_of
+from trivet.changes.rollout.cluster_state import debian_releases
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.rollout.rotations import Rotations
-from trivet.changes.rollout.upgrade import judge_upgrade
+from trivet.changes.rollout.upgrade import check_upgrade
 from trivet.changes.run.events import Event, Noted
 from trivet.errors import ChangeHalted, InputError, RemoteError
 from trivet.model import Environment, Node
@@ -31,7 +31,7 @@ def described(**variables: Any) -> Environment:
 
 
 def refusals(of: Environment, releases: dict[str, str] | None = None, release: str = "trixie") -> list[str]:
-    return [item.reason for item in judge_upgrade(of, release, releases or BOOKWORM) if isinstance(item, Refusal)]
+    return [item.reason for item in check_upgrade(of, release, releases or BOOKWORM) if isinstance(item, Refusal)]
 
 
 def rotations(world: World, events: list[Event] | None = None) -> Rotations:
@@ -90,7 +90,7 @@ def test_node_without_a_recorded_release_is_debian_12() -> None:
     looked: Any = SimpleNamespace(
         facts={name: SimpleNamespace(identity=IdentityFacts(settings=settings)) for name, settings in said.items()}
     )
-    assert releases_of(looked) == {"node-1": "bookworm", "node-2": "trixie"}
+    assert debian_releases(looked) == {"node-1": "bookworm", "node-2": "trixie"}
 
 
 def test_an_unknown_release_is_refused() -> None:
@@ -120,7 +120,7 @@ def test_plan_warns_of_irreversibility_and_version_changes() -> None:
 def test_php_of_a_retained_release_must_be_available(
     variables: dict[str, Any], packages: set[str], unavailable: str | None
 ) -> None:
-    results = judge_upgrade(described(**variables), "trixie", BOOKWORM, frozenset(packages))
+    results = check_upgrade(described(**variables), "trixie", BOOKWORM, frozenset(packages))
     reasons = [item.reason for item in results if isinstance(item, Refusal)]
     assert reasons == (
         [f"a retained release needs {unavailable}, which Debian 13 does not have"] if unavailable else []
@@ -129,7 +129,7 @@ def test_php_of_a_retained_release_must_be_available(
 
 def test_pinned_search_version_gives_no_warning() -> None:
     environment = described(search_version="2.19.4")
-    assert not [told for told in judge_upgrade(environment, "trixie", BOOKWORM) if "OpenSearch" in str(told)]
+    assert not [told for told in check_upgrade(environment, "trixie", BOOKWORM) if "OpenSearch" in str(told)]
 
 
 @pytest.mark.parametrize(

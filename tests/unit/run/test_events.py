@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 from trivet.changes.run import events
 from trivet.changes.run.events import Event, RunStarted, StepEnded, StepStarted
-from trivet.cli.progress import event_line
+from trivet.cli.progress import format_event
 
 KINDS = [kind for kind in vars(events).values() if isinstance(kind, type) and issubclass(kind, Event) and kind != Event]
 VALUES: dict[str, st.SearchStrategy[Any]] = {
@@ -43,7 +43,7 @@ def test_event_serializes_its_kind_and_set_fields(event: Event) -> None:
 @given(st.sampled_from(KINDS).flatmap(some))
 def test_every_event_has_a_formatted_line(event: Event) -> None:
     # A line equal to the kind means that the event has no formatter; no generated text is that short.
-    assert event_line(event) != event.kind
+    assert format_event(event) != event.kind
 
 
 def test_event_kinds_are_unique() -> None:
@@ -64,4 +64,4 @@ def test_event_kinds_are_unique() -> None:
     ],
 )
 def test_json_and_text_forms(event: Event, data: dict[str, Any], line: str) -> None:
-    assert (event.to_dict(), event_line(event)) == (data, line)
+    assert (event.to_dict(), format_event(event)) == (data, line)

@@ -125,7 +125,7 @@ def test_takes_over_from_a_dead_local_run_immediately(votes: Votes, monkeypatch:
             votes.owners[node.name] = OWN
 
     monkeypatch.setattr(votes, "run", run)
-    monkeypatch.setattr(lease_module, "died_here", lambda owner, since: owner == OTHER)
-    with Lease(cast("Nodes", votes), OWN, "deploy", patience=True, at_once=True, tell=told.append) as lease:
+    monkeypatch.setattr(lease_module, "is_dead_local_run", lambda owner, since: owner == OTHER)
+    with Lease(cast("Nodes", votes), OWN, "deploy", take_over=True, at_once=True, log=told.append) as lease:
         assert not lost(lease)
     assert told == [f"took over the lease from dead local process {OTHER}"]

@@ -10,7 +10,7 @@ import pytest
 
 from trivet.errors import InputError
 from trivet.node.specs.registry import terms_of
-from trivet.release.runtime.magento import check_built, databases_of
+from trivet.release.runtime.magento import accepted_databases, check_database_support
 
 TRIXIE = terms_of({})
 BOOKWORM = terms_of({"base_debian_release": "bookworm"})
@@ -39,7 +39,7 @@ def written(root: Path, files: dict[str, str]) -> Path:
 def test_rejects_an_unlisted_mariadb_and_suggests_both_fixes(tmp_path: Path, place: str) -> None:
     release = written(tmp_path, {f"{place}/etc/di.xml": di(OLD)})
     with pytest.raises(InputError) as told:
-        check_built(release, TRIXIE, "production")
+        check_database_support(release, TRIXIE, "production")
     assert "MySQL-8, MySQL-5.7, MariaDB-(10.2-10.6), but production has MariaDB 11.8" in told.value.message
     remedy = str(told.value.next_command)
     assert "database_series" in remedy and "magento_allow_unlisted_database: true" in remedy
@@ -60,10 +60,10 @@ def test_patterns_are_compared_as_php_does(tmp_path: Path, pattern: str, trixie:
     release = written(tmp_path, {"app/etc/di.xml": di({"it": pattern})})
     for terms, fits in ((TRIXIE, trixie), (BOOKWORM, bookworm)):
         if fits:
-            check_built(release, terms, "shop")
+            check_database_support(release, terms, "shop")
         else:
             with pytest.raises(InputError):
-                check_built(release, terms, "shop")
+                check_database_support(release, terms, "shop")
 
 
 MODULE = """<config><module name="Shop_Database"/></config>"""
@@ -96,11 +96,11 @@ def test_a_module_of_the_shop_adds_a_pattern(tmp_path: Path, module: str) -> Non
         f"{module}/etc/module.xml": MODULE,
     }
     release = written(tmp_path, files)
-    check_built(release, TRIXIE, "shop")
+    check_database_support(release, TRIXIE, "shop")
     modules = "<?php return ['modules' => ['Magento_Store' => 1, 'Shop_Database' => 0]];"
     written(release, {"app/etc/config.php": modules})
     with pytest.raises(InputError):
-        check_built(release, TRIXIE, "shop")
+        check_database_support(release, TRIXIE, "shop")
 
 
 def test_accepts_xml_formatting_variations(tmp_path: Path) -> None:
@@ -120,11 +120,11 @@ def test_accepts_xml_formatting_variations(tmp_path: Path) -> None:
         </arguments>
     </type></config>"""
     release = written(tmp_path, {"app/etc/di.xml": text})
-    found = databases_of(release)
+    found = accepted_databases(release)
     assert found is not None
     assert found.patterns == {"spread": r"^10\.6\.", "quoted": r"^10\.(?<minor>[45])\."}
     with pytest.raises(InputError):
-        check_built(release, TRIXIE, "shop")
+        check_database_support(release, TRIXIE, "shop")
 
 
 @pytest.mark.parametrize(
@@ -140,16 +140,16 @@ def test_accepts_xml_formatting_variations(tmp_path: Path) -> None:
     ids=["another class", "a plugin", "a constant", "broken", "says nothing", "empty"],
 )
 def test_accepts_patterns_that_cannot_be_evaluated(tmp_path: Path, text: str) -> None:
-    check_built(written(tmp_path, {"app/etc/di.xml": text}), TRIXIE, "shop")
+    check_database_support(written(tmp_path, {"app/etc/di.xml": text}), TRIXIE, "shop")
 
 
 def test_accepts_other_applications(tmp_path: Path) -> None:
-    check_built(tmp_path, TRIXIE, "shop")
-    check_built(written(tmp_path, {"vendor/composer/autoload_files.php": LISTED}), TRIXIE, "shop")
+    check_database_support(tmp_path, TRIXIE, "shop")
+    check_database_support(written(tmp_path, {"vendor/composer/autoload_files.php": LISTED}), TRIXIE, "shop")
 
 
 def test_searches_only_directories_listed_by_composer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     deep = {f"vendor/acme/library/a{number}/etc/di.xml": di({"all": "."}) for number in range(20)}
     release = written(tmp_path, {"app/etc/di.xml": di(OLD), "vendor/composer/autoload_files.php": LISTED, **deep})
     with pytest.raises(InputError):
-        check_built(release, TRIXIE, "shop")
+        check_database_support(release, TRIXIE, "shop")

@@ -10,14 +10,14 @@ from typing import Any
 
 import pytest
 
-from tests.unit.runtime.test_places import SETS
+from tests.unit.runtime.test_paths import SETS
 from trivet.errors import InputError
-from trivet.node.specs.contract import SettingValues
+from trivet.node.specs.service_spec import SettingValues
 from trivet.release.project import Project, check
 from trivet.release.project.variables import for_php
-from trivet.release.runtime.access import Login, ServiceAccess, accesses
-from trivet.release.runtime.routes import Upstream, concrete, host_names, upstreams
-from trivet.release.runtime.variables import variables
+from trivet.release.runtime.access import Login, ServiceAccess, resolve_relationships
+from trivet.release.runtime.routes import Upstream, environment_routes, host_names, upstreams
+from trivet.release.runtime.variables import process_variables
 
 PROMISED = (
     *("APP_DIR", "APPLICATION", "APPLICATION_NAME", "BRANCH", "DOCUMENT_ROOT", "ENVIRONMENT", "LOCKS_DIR", "PROJECT"),
@@ -26,7 +26,7 @@ PROMISED = (
 )
 
 
-def made(project: Project, custom: dict[str, str] | None = None, **logins: Login) -> dict[str, str]:
+def environment_variables(project: Project, custom: dict[str, str] | None = None, **logins: Login) -> dict[str, str]:
     application = project.applications[0]
     known = {
         (service.id, endpoint): logins[service.id]
@@ -34,13 +34,13 @@ def made(project: Project, custom: dict[str, str] | None = None, **logins: Login
         if service.id in logins
         for endpoint in service.endpoints
     }
-    return variables(
+    return process_variables(
         project,
         application,
         environment="production",
         project_id="fernweh",
         tree="9851a01",
-        services=accesses(project, application, SettingValues(), known),
+        services=resolve_relationships(project, application, SettingValues(), known),
         domains=["shop.example"],
         custom=custom or {},
     )
@@ -51,7 +51,7 @@ def decoded(found: dict[str, str], name: str) -> Any:
 
 
 def test_every_platform_variable_has_both_prefixes() -> None:
-    found = made(check(SETS / "01-shop-2.4"))
+    found = environment_variables(check(SETS / "01-shop-2.4"))
     assert {name for name in found if name.startswith(("MAGENTO_CLOUD_", "PLATFORM_"))} == {
         f"{prefix}{name}" for prefix in ("MAGENTO_CLOUD_", "PLATFORM_") for name in PROMISED
     }
@@ -62,7 +62,9 @@ def test_every_platform_variable_has_both_prefixes() -> None:
 
 
 def test_relationships_lead_to_the_local_ports() -> None:
-    found = decoded(made(check(SETS / "01-shop-2.4"), mysql=Login("u", "p")), "MAGENTO_CLOUD_RELATIONSHIPS")
+    found = decoded(
+        environment_variables(check(SETS / "01-shop-2.4"), mysql=Login("u", "p")), "MAGENTO_CLOUD_RELATIONSHIPS"
+    )
     assert {name: (one["host"], one["port"]) for name, (one,) in found.items()} == {
         "database": ("127.0.0.1", 3306),
         "database-slave": ("127.0.0.1", 3304),
@@ -92,7 +94,7 @@ def test_the_replica_of_a_cache_has_the_name_of_either_backend(tmp_path: Path) -
     for name, text in written.items():
         (tmp_path / name).write_text(text, encoding="utf-8")
     project = check(tmp_path)
-    found = accesses(project, project.applications[0], SettingValues(), {})
+    found = resolve_relationships(project, project.applications[0], SettingValues(), {})
     assert {name: access.port for name, access in found.items()} == {
         "valkey": 6370,
         "valkey-slave": 6371,
@@ -103,7 +105,9 @@ def test_the_replica_of_a_cache_has_the_name_of_either_backend(tmp_path: Path) -
 
 def test_replicas_sessions_and_named_endpoints() -> None:
     project = check(SETS / "04-platform-names")
-    found = accesses(project, project.applications[0], SettingValues(), {("store", "read"): Login("reader", "r")})
+    found = resolve_relationships(
+        project, project.applications[0], SettingValues(), {("store", "read"): Login("reader", "r")}
+    )
     assert {name: access.port for name, access in found.items()} == {
         "database": 3306,
         "database-slave": 3304,
@@ -119,13 +123,13 @@ def test_replicas_sessions_and_named_endpoints() -> None:
 def test_an_application_may_be_an_endpoint() -> None:
     project = check(SETS / "05-shop-and-storefront")
     storefront = project.applications[1]
-    assert accesses(project, storefront, SettingValues(), {}) == {
+    assert resolve_relationships(project, storefront, SettingValues(), {}) == {
         "backend": ServiceAccess("mymagento", "http", "php:8.1", "http", "127.0.0.1", 8080)
     }
 
 
 def test_routes_variable_has_the_platform_format() -> None:
-    found = decoded(made(check(SETS / "08-redirects-and-cache")), "PLATFORM_ROUTES")
+    found = decoded(environment_variables(check(SETS / "08-redirects-and-cache")), "PLATFORM_ROUTES")
     assert found["https://shop.example/"] == {
         "type": "upstream",
         "original_url": "https://{default}/",
@@ -136,47 +140,52 @@ def test_routes_variable_has_the_platform_format() -> None:
     }
     assert found["https://www.shop.example/"]["to"] == "https://shop.example/"
     assert [url for url, route in found.items() if route["primary"]] == ["https://shop.example/"]
-    twice = decoded(made(check(SETS / "08-redirects-and-cache", domains=["shop.example"])), "PLATFORM_ROUTES")
+    twice = decoded(
+        environment_variables(check(SETS / "08-redirects-and-cache", domains=["shop.example"])), "PLATFORM_ROUTES"
+    )
     assert twice == found
 
 
 def test_exactly_one_route_is_primary_by_default() -> None:
-    found = decoded(made(check(SETS / "01-shop-2.4")), "PLATFORM_ROUTES")
+    found = decoded(environment_variables(check(SETS / "01-shop-2.4")), "PLATFORM_ROUTES")
     assert [url for url, route in found.items() if route["primary"]] == ["https://shop.example/"]
 
 
 def test_the_application_has_its_mounts_and_hooks() -> None:
-    found = decoded(made(check(SETS / "01-shop-2.4")), "MAGENTO_CLOUD_APPLICATION")
+    found = decoded(environment_variables(check(SETS / "01-shop-2.4")), "MAGENTO_CLOUD_APPLICATION")
     assert found["mounts"]["var"] == {"path": "var", "orig": "shared:files/var"}
     assert found["hooks"]["deploy"].startswith("php ./vendor/bin/ece-tools") and found["type"] == "php:8.2"
 
 
 def test_splits_variables_by_prefix() -> None:
     custom = {"ADMIN_EMAIL": "a@b.example", "env:CRM_ENABLED": "false", "php:memory_limit": "3G", "build:KEY": "k"}
-    found = made(check(SETS / "04-platform-names"), custom)
+    found = environment_variables(check(SETS / "04-platform-names"), custom)
     assert decoded(found, "PLATFORM_VARIABLES") == {"ADMIN_EMAIL": "a@b.example"}
     assert found["CRM_ENABLED"] == "false" and for_php(custom) == {"memory_limit": "3G"}
     assert "KEY" not in found
-    assert decoded(made(check(SETS / "01-shop-2.4")), "PLATFORM_VARIABLES") == {}
+    assert decoded(environment_variables(check(SETS / "01-shop-2.4")), "PLATFORM_VARIABLES") == {}
 
 
 @pytest.mark.parametrize("custom", [{"env:A-B": "1"}, {"env:A": "x" * 131072}, {"x": "y" * 98304}, {"env:A": "a\0"}])
 def test_rejects_invalid_variables(custom: dict[str, str]) -> None:
     with pytest.raises(InputError):
-        made(check(SETS / "01-shop-2.4"), custom)
+        environment_variables(check(SETS / "01-shop-2.4"), custom)
 
 
 def test_platform_variables_cannot_be_overridden() -> None:
-    assert made(check(SETS / "01-shop-2.4"), {"env:PLATFORM_PROJECT": "x"})["PLATFORM_PROJECT"] == "fernweh"
+    assert (
+        environment_variables(check(SETS / "01-shop-2.4"), {"env:PLATFORM_PROJECT": "x"})["PLATFORM_PROJECT"]
+        == "fernweh"
+    )
 
 
 def test_hosts_and_applications_of_the_routes() -> None:
-    routes = concrete(check(SETS / "05-shop-and-storefront"), ["shop.example"], "production")
+    routes = environment_routes(check(SETS / "05-shop-and-storefront"), ["shop.example"], "production")
     assert host_names(routes) == ("admin.shop.example", "shop.example")
     assert [item for item in upstreams(routes) if item.host == "shop.example"] == [
         Upstream("shop.example", "/graphql", "mymagento"),
         Upstream("shop.example", "/media/", "mymagento"),
         Upstream("shop.example", "/", "storefront"),
     ]
-    stores = concrete(check(SETS / "03-stores-by-alias"), ["shop.example"], "production")
+    stores = environment_routes(check(SETS / "03-stores-by-alias"), ["shop.example"], "production")
     assert host_names(stores) == ("lamps.shop.example", "shop.example", "*.shop.example")

@@ -23,7 +23,7 @@ from trivet.changes.run.report import ReportWriter
 from trivet.changes.run.stop import StopRequest
 from trivet.changes.scaling import ScaleIn, ScaleOut, engine
 from trivet.changes.scaling import journal as scaling_journal
-from trivet.changes.scaling.record import Progress, Record, WebHost
+from trivet.changes.scaling.record import Progress, WebHost, WebNodeRecord
 from trivet.errors import ChangeHalted, ChangeStopped, InputError, LeaseHeld, RemoteError
 from trivet.machines.remote import Observation
 from trivet.model import Environment, Node, Size
@@ -76,13 +76,13 @@ class World:
             size="6",
             domains=("shop.example",),
         )
-        hosts = Record(bare).hosts
+        hosts = WebNodeRecord(bare).hosts
         web = tuple(Node(host.name, host.node_id, host.address) for host in hosts)
         return Environment(bare.name, bare.inventory, bare.nodes, bare.gateways, bare.size, bare.domain, web_nodes=web)
 
     @property
-    def record(self) -> Record:
-        return Record(self.environment)
+    def record(self) -> WebNodeRecord:
+        return WebNodeRecord(self.environment)
 
     @property
     def steps(self) -> list[str]:
@@ -432,7 +432,7 @@ def test_rereads_progress_under_the_lease(world: World) -> None:
     with pytest.raises(ChangeHalted):
         ScaleIn(world.environment, 1).apply()
     world.done.clear()
-    world.meanwhile = lambda: world.record.progressed(["shop-web-1"], Progress.LEAVING)
+    world.meanwhile = lambda: world.record.set_progress(["shop-web-1"], Progress.LEAVING)
     ScaleIn(world.environment, 1).apply()
     assert "drain" not in world.steps
 
@@ -532,7 +532,7 @@ def test_scale_out_killed_before_its_last_line_adds_no_more_nodes(recorded: bool
     first = out(world, 2)
     killed_after_its_last_step(world)
     if not recorded:
-        world.record.progressed(first.plan.names, Progress.ENTERING)
+        world.record.set_progress(first.plan.names, Progress.ENTERING)
     events: list[Any] = []
     plan = ScaleOut(world.environment, 2, listener=events.append).plan()
     assert (plan.names, plan.steps, plan.continued) == (first.plan.names, (), True)

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from trivet.changes.scaling.plan import WHAT_HAPPENS, InStep, OutStep, plan_scale_in, plan_scale_out
-from trivet.changes.scaling.record import Progress, Record, WebHost
+from trivet.changes.scaling.plan import STEP_DESCRIPTIONS, InStep, OutStep, plan_scale_in, plan_scale_out
+from trivet.changes.scaling.record import Progress, WebHost, WebNodeRecord
 from trivet.errors import InputError
 from trivet.machines.ansible.inventory import inventory_listing
 from trivet.model import Environment, Node
@@ -44,9 +44,9 @@ def environment(folder: Path, *web: WebHost, names: tuple[str, ...] = ("shop-1",
     )
 
 
-def recorded(folder: Path, *web: WebHost) -> tuple[Environment, Record]:
+def recorded(folder: Path, *web: WebHost) -> tuple[Environment, WebNodeRecord]:
     made = environment(folder, *web)
-    record = Record(made)
+    record = WebNodeRecord(made)
     if web:
         record.add(web)
     return made, record
@@ -70,9 +70,9 @@ def test_ansible_reads_the_record_as_part_of_the_inventory(tmp_path: Path) -> No
 
 def test_record_persists_and_is_deleted_with_its_last_node(tmp_path: Path) -> None:
     made, record = recorded(tmp_path, host(2), host(1, given=True))
-    assert Record(made).hosts == (host(1, given=True), host(2))
-    record.progressed(["shop-web-1"], Progress.DRAINING)
-    assert Record(made).of(Progress.DRAINING) == (host(1, Progress.DRAINING, given=True),)
+    assert WebNodeRecord(made).hosts == (host(1, given=True), host(2))
+    record.set_progress(["shop-web-1"], Progress.DRAINING)
+    assert WebNodeRecord(made).of(Progress.DRAINING) == (host(1, Progress.DRAINING, given=True),)
     record.remove(["shop-web-1", "shop-web-2"])
     assert list(tmp_path.iterdir()) == []
 
@@ -87,14 +87,14 @@ def test_adding_a_recorded_node_changes_nothing(tmp_path: Path) -> None:
 def test_unreadable_record_is_named_in_the_error(text: str, tmp_path: Path) -> None:
     (tmp_path / "web-nodes.yml").write_text(text)
     with pytest.raises(InputError, match=r"cannot read .*web-nodes\.yml"):
-        Record(environment(tmp_path))
+        WebNodeRecord(environment(tmp_path))
 
 
 def test_single_file_inventory_cannot_have_a_record(tmp_path: Path) -> None:
     file = tmp_path / "hosts.yml"
     file.write_text(OPERATORS)
     with pytest.raises(InputError, match="is a single file") as raised:
-        Record(environment(file))
+        WebNodeRecord(environment(file))
     assert str(tmp_path) in str(raised.value.next_command)
 
 
@@ -112,7 +112,7 @@ def test_new_nodes_get_the_first_free_names_and_ids(tmp_path: Path) -> None:
 )
 def test_names_follow_the_service_nodes(first: str, name: str, tmp_path: Path) -> None:
     made = environment(tmp_path, names=(first,))
-    assert plan_scale_out(made, Record(made), 1, "6", {}).names == (name,)
+    assert plan_scale_out(made, WebNodeRecord(made), 1, "6", {}).names == (name,)
 
 
 def test_given_hosts_keep_their_names(tmp_path: Path) -> None:
@@ -225,8 +225,8 @@ def test_scale_in_removes_the_newest_and_rejects_too_high_a_count(tmp_path: Path
 def test_scale_in_ignores_nodes_from_other_inventory_files(tmp_path: Path) -> None:
     made = environment(tmp_path, host(1))
     with pytest.raises(InputError, match="1 more are defined in other inventory files"):
-        plan_scale_in(made, Record(made), 1)
+        plan_scale_in(made, WebNodeRecord(made), 1)
 
 
 def test_every_step_has_a_description() -> None:
-    assert {step.value for step in (*OutStep, *InStep)} == {str(step) for step in WHAT_HAPPENS}
+    assert {step.value for step in (*OutStep, *InStep)} == {str(step) for step in STEP_DESCRIPTIONS}

@@ -4,13 +4,13 @@
 from __future__ import annotations
 
 from trivet.containers.egress import address
-from trivet.containers.ephemeral import PLACES, TOOLS
+from trivet.containers.ephemeral import MAX_SLOTS, TOOLS
 from trivet.machines.scratch.database import PACKAGES, SERVERS
 from trivet.release.build.builder import BUILDERS
 
 
 def test_no_two_containers_share_an_address_a_name_or_a_lock() -> None:
-    each = [(kind, place) for kind in (BUILDERS, SERVERS) for place in range(PLACES)]
+    each = [(kind, place) for kind in (BUILDERS, SERVERS) for place in range(MAX_SLOTS)]
     for of in (
         lambda kind, place: address(kind.first_host + place),
         lambda kind, place: kind.instance(place),

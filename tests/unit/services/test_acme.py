@@ -7,12 +7,12 @@ import pytest
 
 from tests.unit.agent_views import CLOCK, healthy, view
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.desired_state import DesiredState, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, ExpectedNode
 from trivet.node.services.acme.facts import AcmeFacts
 from trivet.node.services.acme.record import Record
 from trivet.node.services.acme.repair import symptoms
 from trivet.node.services.acme.rules import findings
-from trivet.node.services.gateway.certificate import DAY_SECONDS, ending
+from trivet.node.services.gateway.certificate import DAY_SECONDS, check_expiry
 from trivet.node.services.proxy.facts import Certificate
 
 
@@ -28,13 +28,13 @@ def test_certificate_is_due_with_a_third_left_and_used_only_while_valid() -> Non
 )
 def test_failed_renewal_alerts_without_blocking_changes(facts: AcmeFacts, count: int) -> None:
     nodes = {name: node.having(facts) for name, node in healthy().items()}
-    expected = DesiredState("test", tuple(NodeExpectation(name, node.address) for name, node in nodes.items()))
+    expected = DesiredState("test", tuple(ExpectedNode(name, node.address) for name, node in nodes.items()))
     assert [item.is_note for item in findings(Cluster(expected, nodes))] == [True] * count
     assert [item.remedy for item in symptoms(view(nodes, "n1"))] == [None] * count
 
 
 def test_short_lived_certificate_is_not_reported_before_its_renewal() -> None:
     certificate = Certificate(ends=20 * DAY_SECONDS)
-    assert ending(certificate, 0, 30) and not ending(certificate, 0, 30, by_acme=True)
-    over = ending(certificate, certificate.ends, 30, by_acme=True)
+    assert check_expiry(certificate, 0, 30) and not check_expiry(certificate, 0, 30, by_acme=True)
+    over = check_expiry(certificate, certificate.ends, 30, by_acme=True)
     assert over and over.over and "acme renew" in over.command

@@ -15,13 +15,13 @@ from trivet.node.services.backup.catalogue import (
     Database,
     Files,
     Verification,
-    backup_of,
-    before,
-    due,
-    last_proven,
-    superfluous,
-    to_prove,
-    with_proofs,
+    expired_backups,
+    is_due,
+    last_verified,
+    newest_before,
+    next_to_verify,
+    parse_manifest,
+    with_verifications,
 )
 
 NOW = 1_800_000_000.0
@@ -43,12 +43,12 @@ def every_six_hours(days: int) -> list[Backup]:
 
 def test_backup_round_trips_through_json() -> None:
     made = backup(3)
-    assert backup_of(made.to_dict()) == made
-    assert backup_of(made.to_dict(), "manifest").snapshots == ("manifest", "d3", "f3")
+    assert parse_manifest(made.to_dict()) == made
+    assert parse_manifest(made.to_dict(), "manifest").snapshots == ("manifest", "d3", "f3")
 
 
 def test_retention_schedule() -> None:
-    gone = {item.id for item in superfluous(every_six_hours(200), NOW)}
+    gone = {item.id for item in expired_backups(every_six_hours(200), NOW)}
     kept = [item for item in every_six_hours(200) if item.id not in gone]
     ages = [(NOW - item.began) / DAY for item in kept]
     assert sum(age < 3 for age in ages) == 12
@@ -67,7 +67,7 @@ def test_daily_pruning_preserves_the_retention_schedule() -> None:
         for quarter in range(4):
             began = now + quarter * 6 * HOUR
             store.append(replace(backup(0), id=f"{day}-{quarter}", began=began, ended=began + 60))
-        gone = {item.id for item in superfluous(store, now + DAY)}
+        gone = {item.id for item in expired_backups(store, now + DAY)}
         store = [item for item in store if item.id not in gone]
     ages = [(NOW + 160 * DAY - item.began) / DAY for item in store]
     assert sum(7 <= age < 42 for age in ages) >= 4
@@ -83,38 +83,38 @@ def test_daily_pruning_preserves_the_retention_schedule() -> None:
 )
 def test_nothing_expires_before_a_newer_backup_is_verified(made: Any) -> None:
     backups = sorted((backup(a, good=g, keep="x" if k else "") for a, g, k in made), key=lambda item: item.began)
-    going = superfluous(backups, NOW)
-    good = last_proven(backups)
+    going = expired_backups(backups, NOW)
+    good = last_verified(backups)
     assert all(not item.keep for item in going)
     assert all(good is not None and item.began < good.began for item in going)
 
 
 def test_nothing_expires_without_a_verified_backup() -> None:
-    assert superfluous([backup(hours, good=None) for hours in (9000, 8000, 1)], NOW) == []
+    assert expired_backups([backup(hours, good=None) for hours in (9000, 8000, 1)], NOW) == []
 
 
 def test_verifies_the_newest_backup_unless_it_has_a_result() -> None:
-    assert to_prove([backup(9), backup(3, good=None)]) == backup(3, good=None)
-    assert to_prove([backup(9, good=None), backup(3, good=False)]) is None
-    assert to_prove([]) is None
+    assert next_to_verify([backup(9), backup(3, good=None)]) == backup(3, good=None)
+    assert next_to_verify([backup(9, good=None), backup(3, good=False)]) is None
+    assert next_to_verify([]) is None
 
 
 def test_attaches_verifications_to_their_backups() -> None:
     damaged = Verification(at=NOW, good=False, seconds=1.0, problems=("shop.orders: 2 instead of 3 rows",))
-    listed = with_proofs([backup(1, good=None), backup(7, good=None)], {"7": damaged})
+    listed = with_verifications([backup(1, good=None), backup(7, good=None)], {"7": damaged})
     assert [item.id for item in listed] == ["7", "1"]
     assert [item.proof for item in listed] == [damaged, None]
 
 
 def test_backup_is_due_after_its_interval_or_a_clock_reset() -> None:
-    assert due(None, 6, NOW)
-    assert not due(NOW - 5 * HOUR, 6, NOW)
-    assert due(NOW - 6 * HOUR, 6, NOW)
-    assert due(NOW + HOUR, 6, NOW)
+    assert is_due(None, 6, NOW)
+    assert not is_due(NOW - 5 * HOUR, 6, NOW)
+    assert is_due(NOW - 6 * HOUR, 6, NOW)
+    assert is_due(NOW + HOUR, 6, NOW)
 
 
 def test_point_in_time_restore_uses_the_last_finished_backup() -> None:
     backups = [backup(12), backup(6), backup(0.001)]
-    assert before(backups, NOW) == backups[1]
-    assert before(backups, NOW - 6 * HOUR + 30) == backups[0]
-    assert before(backups, NOW - 20 * HOUR) is None
+    assert newest_before(backups, NOW) == backups[1]
+    assert newest_before(backups, NOW - 6 * HOUR + 30) == backups[0]
+    assert newest_before(backups, NOW - 20 * HOUR) is None

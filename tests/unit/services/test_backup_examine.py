@@ -15,9 +15,9 @@ import pytest
 
 from trivet.node.services.backup import examine
 from trivet.node.services.backup.catalogue import Files
-from trivet.node.services.backup.database import _Copy
-from trivet.node.services.backup.examine import different, files
-from trivet.node.services.backup.rows import counted
+from trivet.node.services.backup.database import _CopyMonitor
+from trivet.node.services.backup.examine import row_count_mismatches, verify_files
+from trivet.node.services.backup.rows import parse_counts
 
 CONTENT = {"/srv/shared/a": b"one", "/srv/shared/media/ü b": b"two"}
 
@@ -47,24 +47,24 @@ def noted(content: dict[str, bytes]) -> Files:
     ],
 )
 def test_compares_files_with_the_manifest(there: Any, problems: Any) -> None:
-    assert files(noted(CONTENT), archive(there))["problems"] == problems
+    assert verify_files(noted(CONTENT), archive(there))["problems"] == problems
 
 
 def test_extracts_the_files_that_the_application_needs(tmp_path: Path) -> None:
     content = {f"{tmp_path}/env.php": b"small", f"{tmp_path}/film.mp4": b"large film"}
-    found = files(noted(content), archive(content), lambda _path, size: size < 9)
+    found = verify_files(noted(content), archive(content), lambda _path, size: size < 9)
     assert found["problems"] == []
     assert [path.name for path in tmp_path.iterdir()] == ["env.php"]
 
 
 def test_reports_row_count_mismatches() -> None:
-    assert different({"shop.a": 2, "shop.b": 3}, {"shop.a": 2, "shop.b": 3, "shop.new": 1}) == []
-    assert different({"shop.a": 2, "shop.b": 3}, {"shop.a": 1}) == [
+    assert row_count_mismatches({"shop.a": 2, "shop.b": 3}, {"shop.a": 2, "shop.b": 3, "shop.new": 1}) == []
+    assert row_count_mismatches({"shop.a": 2, "shop.b": 3}, {"shop.a": 1}) == [
         "shop.a: expected 2 rows, found 1",
         "shop.b: expected 3 rows, found no table",
     ]
     many = {f"shop.t{number}": 1 for number in range(30)}
-    assert different(many, {})[-1] == "and 20 more tables"
+    assert row_count_mismatches(many, {})[-1] == "and 20 more tables"
 
 
 @pytest.mark.parametrize(
@@ -76,12 +76,12 @@ def test_checks_row_counts_and_table_integrity(monkeypatch, rows, status, proble
     backup.database.counts = {"shop.a": 3}
     server.rows.return_value = {"shop.a": rows}
     server.ask.side_effect = ["`shop`.`a`\n", f"shop.a\tcheck\tstatus\t{status}\n"]
-    monkeypatch.setattr(examine, "Restored", lambda _folder: server)
-    assert examine.database(backup, io.BytesIO())["problems"] == problems
+    monkeypatch.setattr(examine, "RestoredServer", lambda _folder: server)
+    assert examine.verify_database(backup, io.BytesIO())["problems"] == problems
 
 
 def test_table_names_may_contain_a_tab() -> None:
-    assert counted(iter(["shop.a\t3", "shop.b\tc\t4"])) == {"shop.a": 3, "shop.b\tc": 4}
+    assert parse_counts(iter(["shop.a\t3", "shop.b\tc\t4"])) == {"shop.a": 3, "shop.b\tc": 4}
 
 
 class Rows:
@@ -96,7 +96,7 @@ class Rows:
 
 @pytest.mark.parametrize(("seen", "exact"), [("1-1-37", True), ("1-1-38", False), ("", False)])
 def test_row_counts_are_exact_only_at_the_gtid_of_the_copy(seen: Any, exact: Any) -> None:
-    copy = _Copy(Rows(seen), nullcontext)
+    copy = _CopyMonitor(Rows(seen), nullcontext)
     for line in (
         "[00] 2026-12-18 21:28:20 Starting BACKUP STAGE BLOCK_COMMIT",
         "[00] 2026-12-18 21:28:20 Acquired locks for BACKUP STAGE BLOCK_COMMIT",
@@ -104,5 +104,5 @@ def test_row_counts_are_exact_only_at_the_gtid_of_the_copy(seen: Any, exact: Any
         "[00] 2026-12-18 21:28:21 MySQL binlog position: filename 'binlog.000001', position '56307', "
         "GTID of the last change '1-1-37'",
     ):
-        copy.hear(line)
+        copy.feed(line)
     assert (copy.exact, copy.position) == (exact, "1-1-37")

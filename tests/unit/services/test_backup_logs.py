@@ -12,7 +12,7 @@ import pytest
 from trivet.node.common.errors import AgentError
 from trivet.node.services.backup import restore
 from trivet.node.services.backup.catalogue import DAY, LATEST, Backup, Database, Files
-from trivet.node.services.backup.store import Snapshot
+from trivet.node.services.backup.repository import Snapshot
 
 BACKUP = Backup(
     "a",
@@ -42,11 +42,11 @@ def restored(monkeypatch: pytest.MonkeyPatch, until: float, damaged: tuple[str, 
             raise AgentError(f"{paths[0]} is damaged")
         return paths
 
-    monkeypatch.setattr(restore, "_fetched", lambda _store, found: [Path(__file__).with_name(found.id)])
+    monkeypatch.setattr(restore, "_download_snapshot", lambda _store, found: [Path(__file__).with_name(found.id)])
     monkeypatch.setattr(Path, "stat", lambda _path, **_words: SimpleNamespace(st_mtime=2000.0))
-    monkeypatch.setattr(restore, "counts_anew", lambda *_words: False)
-    monkeypatch.setattr(restore, "intact", lambda paths, *words: intact([path.name for path in paths], *words))
-    return restore._logs_for(SimpleNamespace(), store, BACKUP, until, print)
+    monkeypatch.setattr(restore, "has_sequence_reset", lambda *_words: False)
+    monkeypatch.setattr(restore, "replayable_logs", lambda paths, *words: intact([path.name for path in paths], *words))
+    return restore._download_logs(SimpleNamespace(), store, BACKUP, until, print)
 
 
 def test_prefers_the_node_that_created_the_backup(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -66,4 +66,4 @@ def test_latest_change_uses_the_newest_logs(monkeypatch: pytest.MonkeyPatch) -> 
 
 def test_skips_late_snapshots_that_may_lack_the_oldest_logs() -> None:
     late = [logs("n3", 1000 + 2 * DAY), logs("n2", 1000 + 2 * DAY + 60)]
-    assert restore.by_node(late, BACKUP) == late[:1]
+    assert restore.first_per_node(late, BACKUP) == late[:1]

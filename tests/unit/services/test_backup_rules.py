@@ -18,9 +18,9 @@ from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.health.facts import Drain, HostFacts, LeaseMode, Vote
 from trivet.node.services.backup import binary_logs, command
 from trivet.node.services.backup.collect import collect, parse
-from trivet.node.services.backup.eligibility import WRITER, judged
+from trivet.node.services.backup.eligibility import WRITER, reason_from_facts
 from trivet.node.services.backup.facts import BackupFacts
-from trivet.node.services.backup.rules import troubles, under_way
+from trivet.node.services.backup.rules import backup_problems, running_backup
 from trivet.node.services.backup.shared_state import LAST, SHIPPED
 from trivet.node.services.database.facts import DatabaseFacts
 from trivet.node.services.proxy.facts import WRITER_BACKEND, ProxiesFacts, ProxyServer
@@ -62,15 +62,15 @@ def writer(name: str) -> ProxiesFacts:
     ],
 )
 def test_reports_each_problem_with_a_next_command(changed: Any, problems: Any) -> None:
-    found = list(troubles(dataclasses.replace(GOOD, **changed), NOW))
+    found = list(backup_problems(dataclasses.replace(GOOD, **changed), NOW))
     assert [item.problem for item in found] == problems
     assert all("{environment}" in item.command for item in found)
 
 
 def test_reports_a_running_backup() -> None:
     running = dataclasses.replace(GOOD, running_on="n2", running_since=NOW - 600, running_at=NOW - 9, running_step="x")
-    assert [item.reason for item in under_way(running, NOW)] == ["n2 started a backup 10 minutes ago: x"]
-    assert list(under_way(GOOD, NOW)) == []
+    assert [item.reason for item in running_backup(running, NOW)] == ["n2 started a backup 10 minutes ago: x"]
+    assert list(running_backup(GOOD, NOW)) == []
 
 
 def test_parses_state_files_into_facts() -> None:
@@ -101,21 +101,21 @@ def test_parses_state_files_into_facts() -> None:
     ],
 )
 def test_only_an_eligible_node_creates_a_backup(machine: Any, member: Any, proxies: Any, why: Any) -> None:
-    assert judged(NODE, machine, member, proxies) == why
+    assert reason_from_facts(NODE, machine, member, proxies) == why
 
 
 CHANGE = HostFacts(vote=Vote(owner="anna", purpose="upscale", mode=LeaseMode.HANDS_OFF))
 
 
 def test_uploads_binary_logs_during_a_change() -> None:
-    assert judged(NODE, CHANGE, SYNCED, writer("n1"), in_changes=True) is None
+    assert reason_from_facts(NODE, CHANGE, SYNCED, writer("n1"), during_changes=True) is None
     drained = dataclasses.replace(CHANGE, drains={"all": Drain(owner="anna")})
-    assert judged(NODE, drained, SYNCED, writer("n1"), in_changes=True) == "is drained by anna"
+    assert reason_from_facts(NODE, drained, SYNCED, writer("n1"), during_changes=True) == "is drained by anna"
 
 
 def test_other_reasons_take_precedence_over_the_writer() -> None:
     """An overdue backup may run on the writer's node, but never during a change."""
-    assert judged(NODE, CHANGE, SYNCED, writer("n2")) == "anna holds the lease for: upscale"
+    assert reason_from_facts(NODE, CHANGE, SYNCED, writer("n2")) == "anna holds the lease for: upscale"
 
 
 @pytest.mark.parametrize(
@@ -133,10 +133,10 @@ def test_writer_uploads_its_logs_when_no_other_node_does(
 ) -> None:
     notes = {LAST: {"id": "a"}, SHIPPED: {"at": time.time() - silent_seconds}}
     fake = SimpleNamespace(read=notes.get, gap=lambda: gap, alone=lambda _what: nullcontext(True))
-    monkeypatch.setattr(command, "Notes", lambda _node: fake)
+    monkeypatch.setattr(command, "BackupState", lambda _node: fake)
     monkeypatch.setattr(command, "load", lambda: None)
-    monkeypatch.setattr(command, "Store", lambda _settings: SimpleNamespace(tidy=lambda: None))
-    monkeypatch.setattr(command, "why_not", lambda _node, in_changes: why)
+    monkeypatch.setattr(command, "Repository", lambda _settings: SimpleNamespace(tidy=lambda: None))
+    monkeypatch.setattr(command, "ineligibility_reason", lambda _node, in_changes: why)
     monkeypatch.setattr(NodeConfig, "from_mapping", lambda _config: NODE)
     monkeypatch.setattr(binary_logs, "ship", lambda *_words: {"sent": True})
     assert command.run_log(argparse.Namespace(), {}) == ({"sent": True} if sent else {"why": why})
@@ -144,7 +144,7 @@ def test_writer_uploads_its_logs_when_no_other_node_does(
 
 def test_single_node_is_eligible() -> None:
     alone = NodeConfig("staging", "n1", 1, "10.0.0.1", "eth0", MEMBERS[:1])
-    assert judged(alone, HostFacts(), SYNCED, writer("n1")) is None
+    assert reason_from_facts(alone, HostFacts(), SYNCED, writer("n1")) is None
 
 
 def test_unavailable_volume_yields_no_backup_facts(tmp_path: Path) -> None:

@@ -13,9 +13,9 @@ import pytest
 from trivet.node.common.errors import AgentError
 from trivet.node.services.backup import make, stored
 from trivet.node.services.backup.catalogue import DAY, Backup, Database, Files, Verification
+from trivet.node.services.backup.repository import Snapshot
 from trivet.node.services.backup.settings import Settings
-from trivet.node.services.backup.shared_state import PROVEN, UNPROVEN
-from trivet.node.services.backup.store import Snapshot
+from trivet.node.services.backup.shared_state import VERIFICATION_FAILED, VERIFIED
 
 NOW = 1_800_000_000.0
 SETTINGS = Settings("production", "/store", "secret")
@@ -56,7 +56,7 @@ class Store:
         if proven:
             self.add(name, "proof", json.dumps(asdict(Verification(at=began, good=True, seconds=9.0))), days)
 
-    def everything(self) -> tuple[list[Snapshot], tuple[str, ...]]:
+    def all_snapshots(self) -> tuple[list[Snapshot], tuple[str, ...]]:
         return [item for item in self.parts if item.id not in self.unread], self.unread
 
     def snapshots(self, **tags: str) -> list[Snapshot]:
@@ -95,7 +95,7 @@ class Notes:
 @pytest.fixture
 def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Store:
     """A repository with three verified backups, and an empty local cache."""
-    monkeypatch.setattr(stored, "KNOWN", tmp_path)
+    monkeypatch.setattr(stored, "CACHE_DIRECTORY", tmp_path)
     made = Store()
     for name, days in (("a", 9), ("b", 6), ("c", 4)):
         made.add_backup(name, days)
@@ -120,7 +120,7 @@ def test_unreadable_manifest_or_verification_loses_no_data(
         store.texts[snapshot] = text
     make.prune(SETTINGS, store, NOW)
     assert store.whole() == {"a", "b", "c"}
-    assert {item.id for item in stored.read_all(store).backups} >= {"a", "b", "c"} - {name}
+    assert {item.id for item in stored.read_contents(store).backups} >= {"a", "b", "c"} - {name}
 
 
 def test_unreadable_snapshot_loses_no_data(store: Store) -> None:
@@ -131,7 +131,7 @@ def test_unreadable_snapshot_loses_no_data(store: Store) -> None:
 
 def test_damaged_verification_does_not_fall_back_to_an_older_one(store: Store) -> None:
     store.add("c", "proof", "{", 1)
-    assert [item.proven for item in stored.read_all(store).backups] == [True, True, False]
+    assert [item.proven for item in stored.read_contents(store).backups] == [True, True, False]
 
 
 def test_reads_manifests_of_older_and_newer_versions(store: Store) -> None:
@@ -139,7 +139,7 @@ def test_reads_manifests_of_older_and_newer_versions(store: Store) -> None:
         store.parts.append(Snapshot(snapshot, 1.0, {"backup": EARLIER["id"], "part": part}))
     store.add(EARLIER["id"], "manifest", json.dumps({**EARLIER, "moon": "full"}), 30)
     store.add("z", "manifest", json.dumps({**EARLIER, "format": 2}), 0)
-    there = stored.read_all(store)
+    there = stored.read_contents(store)
     assert there.backups[0].id == EARLIER["id"]
     assert there.damaged == {"z": "written by a newer Trivet (format 2, this version supports 1): upgrade Trivet"}
 
@@ -148,8 +148,10 @@ def test_backup_with_missing_data_is_reported_and_no_longer_verified(store: Stor
     store.forget(["c-files".ljust(64, "0")])
     notes = Notes(proven={"id": "c", "began": 1.0})
     make.prune(SETTINGS, store, NOW, notes)
-    assert notes.read(PROVEN)["id"] == "b"
-    assert notes.read(UNPROVEN)["problems"] == ["its copy of the shared files is no longer in the repository"]
+    assert notes.read(VERIFIED)["id"] == "b"
+    assert notes.read(VERIFICATION_FAILED)["problems"] == [
+        "its copy of the shared files is no longer in the repository"
+    ]
 
 
 @pytest.mark.parametrize("away", [True, False])
@@ -159,6 +161,6 @@ def test_state_is_updated_for_a_deleted_backup_but_not_an_unreadable_one(store: 
         store.away = {"c-manifest".ljust(64, "0")}
     else:
         store.forget([item.id for item in store.snapshots(backup="c")])
-    make.correct(notes, stored.read_all(store), NOW)
-    assert notes.read(PROVEN)["id"] == ("c" if away else "b")
-    assert notes.read(UNPROVEN) is None
+    make.reconcile_state(notes, stored.read_contents(store), NOW)
+    assert notes.read(VERIFIED)["id"] == ("c" if away else "b")
+    assert notes.read(VERIFICATION_FAILED) is None

@@ -8,17 +8,17 @@ from dataclasses import replace
 import pytest
 
 from tests.unit.agent_views import healthy, stopped, view
-from trivet.node.common.symptom import Remedy
+from trivet.node.common.symptom import RepairAction
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.desired_state import DesiredState, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, ExpectedNode
 from trivet.node.health.facts import NodeFacts, ServiceFacts, by_name
 from trivet.node.health.findings import State
-from trivet.node.services.cache.facts import CacheFacts, edges_away
-from trivet.node.services.cache.keys import ALL, of_pattern
-from trivet.node.services.cache.log import ENTRY_BYTES, Log, Purge
+from trivet.node.services.cache.facts import CacheFacts, describe_missing_edges
+from trivet.node.services.cache.keys import ALL, from_pattern
+from trivet.node.services.cache.log import ENTRY_BYTES, Purge, PurgeLog
 from trivet.node.services.cache.repair import symptoms
 from trivet.node.services.cache.rules import findings
-from trivet.node.services.cache.warm import Page, most_wanted
+from trivet.node.services.cache.warm import Page, most_requested
 from trivet.node.specs.registry import terms_of
 
 
@@ -34,14 +34,14 @@ from trivet.node.specs.registry import terms_of
     ],
 )
 def test_a_pattern_never_purges_too_little(pattern: str, keys: list[str]) -> None:
-    assert of_pattern(pattern) == keys
+    assert from_pattern(pattern) == keys
 
 
 def test_purge_log_detects_evicted_entries() -> None:
-    log, purges = Log(2 * (ENTRY_BYTES + 1)), [Purge(name, name) for name in "abc"]
-    assert [log.take(purge, now) for now, purge in enumerate([*purges, purges[2]])] == [True, True, True, False]
+    log, purges = PurgeLog(2 * (ENTRY_BYTES + 1)), [Purge(name, name) for name in "abc"]
+    assert [log.add(purge, now) for now, purge in enumerate([*purges, purges[2]])] == [True, True, True, False]
     assert [log.after(number) for number in range(5)] == [None, purges[:0:-1], purges[2:], [], None]
-    assert log.take(Purge("d", "d", hops=2), 9) and log.since(1) == purges[2:]
+    assert log.add(Purge("d", "d", hops=2), 9) and log.since(1) == purges[2:]
 
 
 @pytest.mark.parametrize(
@@ -55,7 +55,7 @@ def test_purge_log_detects_evicted_entries() -> None:
     ],
 )
 def test_health_report_explains_why_pages_are_not_cached(cache: CacheFacts, state: State, words: str) -> None:
-    expected = DesiredState("test", (NodeExpectation("n1", "192.0.2.1"),))
+    expected = DesiredState("test", (ExpectedNode("n1", "192.0.2.1"),))
     (found,) = findings(Cluster(expected, {"n1": NodeFacts(node="n1", services=by_name(cache))}))
     assert found.state is state and words in found.reason and found.next_command
 
@@ -66,14 +66,17 @@ def test_repairs_the_cache_only_if_it_is_enabled() -> None:
     off = replace(off, own=replace(off.own, host=host).having(CacheFacts(relay=ServiceFacts(error="timed out"))))
     on = replace(off, config=replace(off.config, terms=terms_of({"cache_enabled": True})))
     assert list(symptoms(off)) == []
-    assert [item.remedy for item in symptoms(on)] == [Remedy("start", ("varnish",)), Remedy("kill", ("trivet-purge",))]
+    assert [item.remedy for item in symptoms(on)] == [
+        RepairAction("start", ("varnish",)),
+        RepairAction("kill", ("trivet-purge",)),
+    ]
 
 
 def test_alerts_when_an_edge_polls_no_node() -> None:
     one, other = CacheFacts(edges_away=("a", "b")), CacheFacts(edges=("a",), edges_away=("b",))
     assert (
-        "edge b is not polling" in edges_away([one, other, CacheFacts()])
-        and edges_away([CacheFacts(edges=("a",))]) == ""
+        "edge b is not polling" in describe_missing_edges([one, other, CacheFacts()])
+        and describe_missing_edges([CacheFacts(edges=("a",))]) == ""
     )
     seen = view(healthy(), "n1")
     seen = replace(seen, config=replace(seen.config, terms=terms_of({"cache_enabled": True})))
@@ -83,5 +86,5 @@ def test_alerts_when_an_edge_polls_no_node() -> None:
 
 def test_warms_only_complete_urls_requested_twice() -> None:
     lines = ["https a /once", *["http a /b\\\\x"] * 2, *["https a /first"] * 3, *["https a /" + "x" * 2000, "-"] * 5]
-    assert most_wanted("\n".join(lines), 9) == [Page("https", "a", "/first"), Page("http", "a", "/b\\x")]
-    assert len(most_wanted("\n".join(lines), 1)) == 1
+    assert most_requested("\n".join(lines), 9) == [Page("https", "a", "/first"), Page("http", "a", "/b\\x")]
+    assert len(most_requested("\n".join(lines), 1)) == 1

@@ -14,17 +14,17 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 
 from trivet.node.common import clients
-from trivet.node.common.clients import STAYS_SECONDS, Seen, Watch
+from trivet.node.common.clients import LONG_LIVED_SECONDS, ClientConnection, ConnectionTracker
 from trivet.node.services.database import ages
 from trivet.node.services.database import clients as database
-from trivet.node.services.database.collect import facts_of
-from trivet.node.services.database.facts import HUGE_ROWS, LONG_SECONDS, Client
-from trivet.node.services.proxy.half_closed import left_by, sessions_of
+from trivet.node.services.database.collect import build_facts
+from trivet.node.services.database.facts import HUGE_ROWS, LONG_RUNNING_SECONDS, Client
+from trivet.node.services.proxy.half_closed import closed_by_servers, find_sessions
 from trivet.node.services.redis import clients as redis
 
 
-def seen(number: int, *, free: bool = True, singleton: bool = False, age: float = 0.0) -> Seen:
-    return Seen(number=number, free=free, singleton=singleton, words=f"client {number}", age=age)
+def seen(number: int, *, free: bool = True, singleton: bool = False, age: float = 0.0) -> ClientConnection:
+    return ClientConnection(number=number, free=free, singleton=singleton, words=f"client {number}", age=age)
 
 
 # --- watching
@@ -39,14 +39,14 @@ class Watching(RuleBasedStateMachine):
         self.busy = dict(enumerate(first))
         self.first = set(self.busy)
         self.ever_free = {number for number, busy in self.busy.items() if not busy}
-        self.watch = Watch(self._look(), self.now)
+        self.watch = ConnectionTracker(self._look(), self.now)
 
-    def _look(self) -> list[Seen]:
+    def _look(self) -> list[ClientConnection]:
         return [seen(number, free=not busy) for number, busy in self.busy.items()]
 
     def _see(self) -> None:
         self.ever_free |= {number for number, busy in self.busy.items() if not busy}
-        self.watch.see(self._look(), self.now)
+        self.watch.update(self._look(), self.now)
 
     @rule(seconds=st.floats(0, 30))
     def time_passes(self, seconds: float) -> None:
@@ -72,18 +72,20 @@ class Watching(RuleBasedStateMachine):
 
     @invariant()
     def only_initial_connections_count(self) -> None:
-        staying = {item.number for item in self.watch.staying}
+        staying = {item.number for item in self.watch.open_connections}
         assert staying == self.first & set(self.busy)
-        assert {item.number for item in self.watch.kept} == staying - self.ever_free
+        assert {item.number for item in self.watch.unsafe_connections} == staying - self.ever_free
 
     @invariant()
     def finishes_when_all_remaining_are_old_and_were_idle(self) -> None:
         staying = self.first & set(self.busy)
-        assert self.watch.over == (not staying or (staying <= self.ever_free and self.now - 100.0 >= STAYS_SECONDS))
+        assert self.watch.is_done == (
+            not staying or (staying <= self.ever_free and self.now - 100.0 >= LONG_LIVED_SECONDS)
+        )
 
     @invariant()
     def no_later_connection_may_be_closed(self) -> None:
-        newest = clients.answer(self.watch)["newest"]
+        newest = clients.summarize_connections(self.watch)["newest"]
         assert isinstance(newest, int)
         assert newest in self.first or newest == 0
 
@@ -92,18 +94,21 @@ TestWatching = Watching.TestCase
 
 
 def test_skips_watching_if_the_server_reports_ages() -> None:
-    assert Watch([seen(1, age=STAYS_SECONDS)], 0.0).over
-    assert not Watch([seen(1, age=STAYS_SECONDS - 1)], 0.0).over
-    assert not Watch([seen(1, free=False, age=3600)], 0.0).over
+    assert ConnectionTracker([seen(1, age=LONG_LIVED_SECONDS)], 0.0).is_done
+    assert not ConnectionTracker([seen(1, age=LONG_LIVED_SECONDS - 1)], 0.0).is_done
+    assert not ConnectionTracker([seen(1, free=False, age=3600)], 0.0).is_done
 
 
 def test_distinguishes_singletons_from_interrupted_clients() -> None:
-    watch = Watch([seen(1, free=False, singleton=True), seen(2, free=False), seen(3)], 0.0)
-    watch.see([seen(1, free=False), seen(2, free=False), seen(3)], STAYS_SECONDS)
-    assert not watch.over
-    assert (clients.answer(watch)["kept"], clients.answer(watch)["singletons"]) == (["client 2"], ["client 1"])
-    watch.see([seen(1, free=False), seen(3)], STAYS_SECONDS)
-    assert watch.over
+    watch = ConnectionTracker([seen(1, free=False, singleton=True), seen(2, free=False), seen(3)], 0.0)
+    watch.update([seen(1, free=False), seen(2, free=False), seen(3)], LONG_LIVED_SECONDS)
+    assert not watch.is_done
+    assert (clients.summarize_connections(watch)["kept"], clients.summarize_connections(watch)["singletons"]) == (
+        ["client 2"],
+        ["client 1"],
+    )
+    watch.update([seen(1, free=False), seen(3)], LONG_LIVED_SECONDS)
+    assert watch.is_done
 
 
 # --- closing
@@ -116,7 +121,7 @@ class Server:
     busy: dict[int, int]
     closed: list[int] = field(default_factory=list)
 
-    def look(self) -> list[Seen]:
+    def look(self) -> list[ClientConnection]:
         self.busy = {number: max(0, left - 1) for number, left in self.busy.items()}
         return [seen(number, free=left == 0) for number, left in self.busy.items()]
 
@@ -180,9 +185,9 @@ KEEPING = {
 @pytest.mark.parametrize("case", KEEPING)
 def test_only_an_idle_stateless_client_is_safe_to_close(case: str) -> None:
     lines, told, free = KEEPING[case]
-    (found,) = database.read(["threads_running\t3", *lines])
-    assert database.words(found, {"10.0.0.11": "node-1"}) == f"shop from node-1 (connection 7): {told}"
-    assert database.is_free(found) == free
+    (found,) = database.parse_clients(["threads_running\t3", *lines])
+    assert database.describe_client(found, {"10.0.0.11": "node-1"}) == f"shop from node-1 (connection 7): {told}"
+    assert database.is_safe_to_close(found) == free
 
 
 MAGENTO = lock("User lock", "shop|5d41402abc4b2a76b9719d911017c592")
@@ -195,28 +200,28 @@ MAGENTO = lock("User lock", "shop|5d41402abc4b2a76b9719d911017c592")
         ([client(), MAGENTO], True, True),
         ([client(idle=0, seconds=0.1, statement="SELECT 1"), MAGENTO], True, False),
         ([client(transaction=1, rows=3), MAGENTO, lock("Table metadata lock", "shop", "a")], False, False),
-        ([client(transaction=LONG_SECONDS), MAGENTO], False, False),
+        ([client(transaction=LONG_RUNNING_SECONDS), MAGENTO], False, False),
         ([client(idle=0, statement="SELECT SLEEP(90)"), MAGENTO], False, False),
         ([client()], False, False),
     ],
 )
 def test_singleton_holds_only_a_long_lived_user_lock(lines: list[str], singleton: bool, resting: bool) -> None:
-    (found,) = database.read(lines)
-    assert (found.is_singleton, database.is_resting_singleton(found)) == (singleton, resting)
+    (found,) = database.parse_clients(lines)
+    assert (found.is_singleton, database.is_idle_singleton(found)) == (singleton, resting)
 
 
 @pytest.mark.parametrize(
     ("host", "proxied"), [("10.0.0.11:4711", True), ("127.0.0.1:4711", False), ("localhost", False), ("", False)]
 )
 def test_socket_client_is_not_proxied(host: str, proxied: bool) -> None:
-    assert database.comes_by_proxy(Client(number=1, host=host)) == proxied
+    assert database.is_proxied(Client(number=1, host=host)) == proxied
 
 
 def test_facts_list_long_running_clients_and_huge_transactions() -> None:
-    long = Client(number=1, host="10.0.0.11:1", idle=True, transaction_seconds=LONG_SECONDS)
+    long = Client(number=1, host="10.0.0.11:1", idle=True, transaction_seconds=LONG_RUNNING_SECONDS)
     idle = Client(number=2, host="10.0.0.11:2", idle=True, seconds=3600)
     huge = Client(number=3, host="localhost", transaction_seconds=2, rows=HUGE_ROWS)
-    facts = facts_of({}, {}, "active", None, (long, idle, huge))
+    facts = build_facts({}, {}, "active", None, (long, idle, huge))
     assert facts.lasting == (long,)
     assert facts.huge == (huge,)
 
@@ -232,7 +237,7 @@ def test_connection_age_counts_from_when_it_was_first_seen(
     def at(now: float, *present: Client) -> list[float]:
         with monkeypatch.context() as clock:
             clock.setattr(ages.time, "monotonic", lambda: now)
-            return ages.ages(present)
+            return ages.connection_ages(present)
 
     worker, sleeper = Client(number=7, host="a:1"), Client(number=8, host="a:2", seconds=40)
     assert at(100, worker, sleeper) == [0, 40]
@@ -261,15 +266,15 @@ LINE = "id=7 addr=10.0.0.11:4711 name= age=90 idle=5 flags=N db=0 sub=0 psub=0 m
     ],
 )
 def test_only_an_idle_redis_client_is_safe_to_close(change: dict[str, str], free: bool) -> None:
-    assert redis.is_free({**redis.read(LINE), **change}) == free
+    assert redis.is_safe_to_close({**redis.parse_client(LINE), **change}) == free
 
 
 def test_describes_a_redis_client() -> None:
-    blocked = {**redis.read(LINE), "flags": "b", "cmd": "blpop"}
-    assert redis.words(blocked, {"10.0.0.11": "node-1"}) == (
+    blocked = {**redis.parse_client(LINE), "flags": "b", "cmd": "blpop"}
+    assert redis.describe_client(blocked, {"10.0.0.11": "node-1"}) == (
         "client from node-1 (connection 7): blocked in a command for 5 s, last command BLPOP"
     )
-    assert not redis.is_customer({**redis.read(LINE), "name": "sentinel-1-cmd"})
+    assert not redis.is_application_client({**redis.parse_client(LINE), "name": "sentinel-1-cmd"})
 
 
 # --- half-closed sessions, with output from HAProxy 2.6.12 and the kernel
@@ -296,7 +301,7 @@ SESSIONS = """\
 
 
 def test_finds_a_session_closed_by_its_server() -> None:
-    ends = left_by(SOCKETS, {("127.0.0.1", 33991)})
+    ends = closed_by_servers(SOCKETS, {("127.0.0.1", 33991)})
     assert ends == {"127.0.0.1:38010"}
-    assert sessions_of(SESSIONS, {"db_writer"}, ends) == ["0x55556b8a03c0"]
-    assert sessions_of(SESSIONS, {"db_reader"}, ends) == []
+    assert find_sessions(SESSIONS, {"db_writer"}, ends) == ["0x55556b8a03c0"]
+    assert find_sessions(SESSIONS, {"db_reader"}, ends) == []

@@ -15,17 +15,17 @@ import pytest
 
 from tests.unit.agent_views import healthy, view
 from trivet.node.common.errors import AgentError
-from trivet.node.common.symptom import Remedy, View
+from trivet.node.common.symptom import RepairAction, View
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.desired_state import DesiredState, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, ExpectedNode
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.health.facts import ServiceFacts
 from trivet.node.health.findings import State
 from trivet.node.services.dns import publish, wire
 from trivet.node.services.dns.address_selection import DEAD_SECONDS, AddressSelector
-from trivet.node.services.dns.challenges import name_of
+from trivet.node.services.dns.challenges import challenge_name
 from trivet.node.services.dns.facts import DnsFacts
-from trivet.node.services.dns.probes import on_interface
+from trivet.node.services.dns.probes import interface_addresses
 from trivet.node.services.dns.repair import symptoms
 from trivet.node.services.dns.rules import findings
 from trivet.node.services.dns.settings import Settings
@@ -36,7 +36,7 @@ ALL = (*GATEWAYS, "far")
 STEP = 0.25
 
 
-class World:
+class Simulation:
     """Three address selectors that exchange reports, with a simulated clock."""
 
     def __init__(self) -> None:
@@ -69,7 +69,7 @@ class World:
 
 
 def test_removes_a_dead_address_after_a_delay_and_restores_it_when_stable() -> None:
-    world = World()
+    world = Simulation()
     world.finds["n2"].remove("g2")
     assert world.run(DEAD_SECONDS - STEP) == {ALL}
     assert world.run(20) == {("g1", "g3", "far")}, "relayed reports must not keep it alive"
@@ -81,7 +81,7 @@ def test_removes_a_dead_address_after_a_delay_and_restores_it_when_stable() -> N
 
 
 def test_keeps_a_moving_address_and_elects_the_next_writer() -> None:
-    world = World()
+    world = Simulation()
     assert world.writers == ["n1"]
     world.cut = [{"n1", "n2"}, {"n1", "n3"}]
     assert world.run(2.5) == {ALL}
@@ -101,13 +101,13 @@ def test_keeps_a_moving_address_and_elects_the_next_writer() -> None:
     ],
 )
 def test_partitions_between_nodes_remove_no_address(cut: list[set[str]], writers: list[str]) -> None:
-    world = World()
+    world = Simulation()
     world.cut = cut
     assert world.run(20) == {ALL} and world.writers == writers
 
 
 def test_one_observer_keeps_an_address_and_the_set_is_never_empty() -> None:
-    world = World()
+    world = Simulation()
     world.finds = {"n1": set(), "n2": set(), "n3": {"far"}}
     assert world.run(10) == {ALL, ("far",)}
     world.finds["n3"] = set()
@@ -117,13 +117,13 @@ def test_one_observer_keeps_an_address_and_the_set_is_never_empty() -> None:
 
 def test_started_or_resumed_watcher_waits_before_deciding() -> None:
     assert AddressSelector("n1", ["n1"], GATEWAYS, []).decide(0.0) == DnsFacts(follows="n1")
-    world = World()
+    world = Simulation()
     woken = world.selectors["n1"].decide(world.now + 60)
     assert woken.answers == ALL and not woken.writes
 
 
 def test_uncertainty_does_not_restore_a_dead_address() -> None:
-    world = World()
+    world = Simulation()
     world.finds["n2"].remove("g2")
     world.run(5)
     world.cut = [{"n1", "n2"}, {"n1", "n3"}]
@@ -132,7 +132,7 @@ def test_uncertainty_does_not_restore_a_dead_address() -> None:
 
 
 def test_does_not_publish_decisions_made_in_isolation() -> None:
-    world = World()
+    world = Simulation()
     world.cut, world.finds["n1"] = [{"n1", "n2"}, {"n1", "n3"}], {"g1"}
     world.run(10)
     assert world.said["n1"].dead == ("far",)
@@ -143,7 +143,7 @@ def test_does_not_publish_decisions_made_in_isolation() -> None:
 
 
 def test_provider_updates_back_off_but_changes_are_immediate() -> None:
-    pace = publish.Pace()
+    pace = publish.PublishSchedule()
 
     def attempts(failure: str, seconds: range) -> list[int]:
         made = []
@@ -158,7 +158,7 @@ def test_provider_updates_back_off_but_changes_are_immediate() -> None:
     assert attempts("", range(200, 1500)) == [242, 277, 877, 1477] and not pace.failure
 
 
-def by_command(script: str) -> None:
+def publish_with_command(script: str) -> None:
     given = Settings(
         publisher="command", zone="z.example", names=["z.example"], ttl_seconds=30, moving=["a"], fixed=["b"], secret=""
     )
@@ -166,7 +166,7 @@ def by_command(script: str) -> None:
 
 
 def test_command_receives_the_desired_records(tmp_path: Path) -> None:
-    by_command(f"cat > {tmp_path}/wanted")
+    publish_with_command(f"cat > {tmp_path}/wanted")
     wanted = {"zone": "z.example", "names": ["z.example"], "ttl_seconds": 30, "addresses": ["b"], "left_out": ["a"]}
     assert json.loads((tmp_path / "wanted").read_text()) == wanted
 
@@ -182,13 +182,13 @@ def test_command_receives_the_desired_records(tmp_path: Path) -> None:
 )
 def test_command_error_omits_secrets(script: str, told: str) -> None:
     with pytest.raises(AgentError, match=told):
-        by_command(script)
+        publish_with_command(script)
 
 
 def test_timed_out_command_cannot_publish_later(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(publish, "COMMAND_SECONDS", 0.1)
     with pytest.raises(AgentError, match="timed out after"):
-        by_command(f"(until test -e {tmp_path}/go; do sleep 0.02; done; touch {tmp_path}/late) & wait")
+        publish_with_command(f"(until test -e {tmp_path}/go; do sleep 0.02; done; touch {tmp_path}/late) & wait")
     (tmp_path / "go").touch()
     time.sleep(0.2)
     assert not (tmp_path / "late").exists()
@@ -197,36 +197,36 @@ def test_timed_out_command_cannot_publish_later(tmp_path: Path, monkeypatch: pyt
 REPORT = DnsFacts(answers=("a",), seen={"a": 0.5}, challenges={"proof": "name"})
 
 
-def asked(answer: Callable[[bytes], bytes]) -> DnsFacts:
+def query_fake_watcher(answer: Callable[[bytes], bytes]) -> DnsFacts:
     with socket.create_server(("127.0.0.1", 0)) as listener:
 
         def serve() -> None:
             with listener.accept()[0] as connection:
-                connection.sendall(answer(connection.recv(wire.QUESTION_BYTES)))
+                connection.sendall(answer(connection.recv(wire.NONCE_BYTES)))
 
         threading.Thread(target=serve, daemon=True).start()
-        return wire.ask_watcher("127.0.0.1", "ours", Deadline(10), listener.getsockname()[1])
+        return wire.query_watcher("127.0.0.1", "ours", Deadline(10), listener.getsockname()[1])
 
 
 def test_accepts_only_a_fresh_report_signed_by_this_environment() -> None:
-    assert asked(lambda question: wire.signed(REPORT, question, "ours")) == REPORT
+    assert query_fake_watcher(lambda question: wire.sign_report(REPORT, question, "ours")) == REPORT
     wrong: list[Callable[[bytes], bytes]] = [
-        lambda question: wire.signed(REPORT, question, "theirs"),
-        lambda question: wire.signed(REPORT, question, "ours")[:-1],
-        lambda _question: wire.signed(REPORT, b"an earlier one", "ours"),
+        lambda question: wire.sign_report(REPORT, question, "theirs"),
+        lambda question: wire.sign_report(REPORT, question, "ours")[:-1],
+        lambda _question: wire.sign_report(REPORT, b"an earlier one", "ours"),
         lambda _question: b"",
     ]
     for answer in wrong:
         with pytest.raises(NoAnswer, match="is not signed"):
-            asked(answer)
+            query_fake_watcher(answer)
 
 
 def test_lists_the_addresses_of_an_interface() -> None:
-    assert "127.0.0.1" in on_interface("lo")
+    assert "127.0.0.1" in interface_addresses("lo")
 
 
 def test_challenge_must_be_in_the_zone() -> None:
-    assert name_of("_acme-challenge.WWW.z.example.", "-" * 43, "z.example") == "www.z.example"
+    assert challenge_name("_acme-challenge.WWW.z.example.", "-" * 43, "z.example") == "www.z.example"
     for record in (
         "_acme-challenge.xz.example.",
         "z.example.",
@@ -234,9 +234,9 @@ def test_challenge_must_be_in_the_zone() -> None:
         "_acme-challenge.-o.z.example",
     ):
         with pytest.raises(AgentError, match="CNAME"):
-            name_of(record, "a" * 43, "z.example")
+            challenge_name(record, "a" * 43, "z.example")
     with pytest.raises(AgentError, match="not a valid ACME challenge token"):
-        name_of("_acme-challenge.z.example", "../" + "a" * 40, "z.example")
+        challenge_name("_acme-challenge.z.example", "../" + "a" * 40, "z.example")
 
 
 @pytest.mark.parametrize(
@@ -258,7 +258,7 @@ def test_challenge_must_be_in_the_zone() -> None:
 )
 def test_only_a_stopped_daemon_blocks_changes(facts: DnsFacts, state: State, words: str, count: int) -> None:
     nodes = {name: node.having(facts) for name, node in healthy().items()}
-    expected = DesiredState("test", tuple(NodeExpectation(name, node.address) for name, node in nodes.items()))
+    expected = DesiredState("test", tuple(ExpectedNode(name, node.address) for name, node in nodes.items()))
     found = list(findings(Cluster(expected, nodes)))
     assert len(found) == count
     assert all(item.state is state and words in item.reason and item.next_command for item in found)
@@ -272,7 +272,7 @@ def seen(facts: DnsFacts, units: dict[str, str], **settings: object) -> View:
 
 def test_healer_repairs_only_enabled_units() -> None:
     facts, units = DnsFacts(error="timed out"), {"trivet-dns": "active", "gdnsd": "failed"}
-    kill, start = Remedy("kill", ("trivet-dns",)), Remedy("start", ("gdnsd",))
+    kill, start = RepairAction("kill", ("trivet-dns",)), RepairAction("start", ("gdnsd",))
     assert list(symptoms(seen(facts, units))) == []
     assert [item.remedy for item in symptoms(seen(facts, units, dns_enabled=True))] == [start, kill]
     assert [item.remedy for item in symptoms(seen(facts, units, dns_enabled=True, dns_publisher="command"))] == [kill]

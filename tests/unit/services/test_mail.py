@@ -24,18 +24,18 @@ TAKEN = """D4500D810A: to=<a@example.com>, relay=relay.test[127.0.0.9]:2600, del
 
 
 def test_uses_the_last_status_in_the_log() -> None:
-    waits = mail.fate("D4500D810A", LOG)
+    waits = mail.delivery_status("D4500D810A", LOG)
     assert waits is not None and (waits["state"], waits["relay"]) == ("waits", "")
     assert waits["said"].endswith("Connection refused")
     taken = {"state": "taken", "relay": "relay.test[127.0.0.9]:2600", "said": "250 2.0.0 taken as R1"}
-    assert mail.fate("D4500D810A", LOG + TAKEN) == taken
-    refused = mail.fate("1D69FD806F", LOG)
+    assert mail.delivery_status("D4500D810A", LOG + TAKEN) == taken
+    refused = mail.delivery_status("1D69FD806F", LOG)
     assert refused is not None and refused["state"] == "refused"
     assert refused["said"].endswith("550 5.1.1 no such person (in reply to RCPT TO command)")
-    assert mail.fate("ABC", LOG) is None
+    assert mail.delivery_status("ABC", LOG) is None
 
 
-def asked(to: str = "you@example.com") -> dict[str, Any]:
+def send_test_message(to: str = "you@example.com") -> dict[str, Any]:
     return mail.run_test(argparse.Namespace(to=to, wait=1.0), {"name": "shop-1"})
 
 
@@ -48,37 +48,37 @@ def sendmail(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path / "sendmail"
 
 
-def written(program: Path, text: str) -> None:
+def write_script(program: Path, text: str) -> None:
     program.write_text(f"#!/bin/sh\n{text}\n", encoding="utf-8")
     program.chmod(0o755)
 
 
 def test_local_relay_reports_the_result_directly(sendmail: Path) -> None:
-    written(sendmail, "cat >$0.said; echo '<-- 250 2.0.0 taken'; echo '<-- 221 bye'")
-    assert asked() == {"state": "taken", "relay": "", "said": "250 2.0.0 taken"}
+    write_script(sendmail, "cat >$0.said; echo '<-- 250 2.0.0 taken'; echo '<-- 221 bye'")
+    assert send_test_message() == {"state": "taken", "relay": "", "said": "250 2.0.0 taken"}
     assert "To: you@example.com\nSubject: Test from shop-1\n" in Path(f"{sendmail}.said").read_text()
 
 
 def test_reports_sendmail_errors(sendmail: Path) -> None:
-    written(sendmail, "cat >/dev/null; echo 'sendmail: cannot connect to 127.0.0.1, port 25'; exit 68")
+    write_script(sendmail, "cat >/dev/null; echo 'sendmail: cannot connect to 127.0.0.1, port 25'; exit 68")
     with pytest.raises(AgentError, match="was rejected: sendmail: cannot connect"):
-        asked()
+        send_test_message()
 
 
 @pytest.mark.parametrize("to", ["", "you", "-oQ/tmp@example.com", "a@b, c@d", "a@b\nBcc: c@d"])
 def test_accepts_only_a_single_address(sendmail: Path, to: str) -> None:
     with pytest.raises(AgentError, match="is not a valid e-mail address"):
-        asked(to)
+        send_test_message(to)
 
 
 def test_sends_nothing_without_a_relay(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(mail, "SETTINGS", tmp_path / "none")
     with pytest.raises(AgentError, match="no relay is configured"):
-        asked()
+        send_test_message()
 
 
 def test_waits_for_the_relay(sendmail: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    written(sendmail, "cat >/dev/null; echo '<-- 250 2.0.0 Ok: queued as D4500D810A'")
+    write_script(sendmail, "cat >/dev/null; echo '<-- 250 2.0.0 Ok: queued as D4500D810A'")
     logs = iter(["", LOG + TAKEN])
     asked_for: list[list[str]] = []
 
@@ -87,14 +87,14 @@ def test_waits_for_the_relay(sendmail: Path, monkeypatch: pytest.MonkeyPatch) ->
         return subprocess.CompletedProcess(words, 0, next(logs), "")
 
     monkeypatch.setattr(mail, "run_command", run)
-    assert asked()["state"] == "taken"
+    assert send_test_message()["state"] == "taken"
     assert len(asked_for) == 2 and "--identifier=postfix/smtp" in asked_for[0]
 
 
 def test_relay_timeout_leaves_the_message_queued(sendmail: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    written(sendmail, "cat >/dev/null; echo '<-- 250 2.0.0 Ok: queued as D4500D810A'")
+    write_script(sendmail, "cat >/dev/null; echo '<-- 250 2.0.0 Ok: queued as D4500D810A'")
     monkeypatch.setattr(mail, "run_command", lambda words, _seconds: subprocess.CompletedProcess(words, 0, "", ""))
-    assert asked() == {"state": "waits", "relay": "", "said": "the relay did not respond within 1 s"}
+    assert send_test_message() == {"state": "waits", "relay": "", "said": "the relay did not respond within 1 s"}
 
 
 def test_counts_lost_messages_without_their_bounce_notices() -> None:

@@ -9,9 +9,9 @@ import pytest
 
 from tests.unit.agent_views import healthy, leased, unit, view
 from trivet.node.agent.repair import Policy, decide
-from trivet.node.common.symptom import Remedy, View
+from trivet.node.common.symptom import RepairAction, View
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.desired_state import DesiredState, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, ExpectedNode
 from trivet.node.health.facts import NodeFacts, by_name
 from trivet.node.health.findings import State
 from trivet.node.services.metrics.alert_rules import Match
@@ -42,7 +42,7 @@ def seen(name: str, *, lease: bool = False, **said: MetricsFacts) -> View:
     ],
 )
 def test_metrics_problems_never_block_a_change(facts: MetricsFacts) -> None:
-    expected = DesiredState("test", (NodeExpectation("n1", "192.0.2.1"),))
+    expected = DesiredState("test", (ExpectedNode("n1", "192.0.2.1"),))
     (found,) = findings(Cluster(expected, {"n1": NodeFacts(node="n1", services=by_name(facts))}))
     assert found.state is State.HEALTHY and found.is_note
 
@@ -61,11 +61,11 @@ def test_one_node_alerts_for_a_rule_from_any_store_except_during_a_change() -> N
     [
         (
             MetricsFacts(error="the recorder gave no answer in 120 s", matches=(FIRES,)),
-            Remedy("kill", (RECORDER_UNIT,)),
+            RepairAction("kill", (RECORDER_UNIT,)),
         ),
-        (MetricsFacts(store_error="the store at a: timed out"), Remedy("kill", (STORE_UNIT,))),
+        (MetricsFacts(store_error="the store at a: timed out"), RepairAction("kill", (STORE_UNIT,))),
         (MetricsFacts(store_error="the store at a answers 503: read-only mode"), None),
     ],
 )
-def test_restarts_a_hung_unit_and_only_alerts_on_a_full_disk(facts: MetricsFacts, remedy: Remedy | None) -> None:
+def test_restarts_a_hung_unit_and_only_alerts_on_a_full_disk(facts: MetricsFacts, remedy: RepairAction | None) -> None:
     assert [item.remedy for item in symptoms(seen("n1", n1=facts))] == [remedy]

@@ -11,9 +11,9 @@ from typing import Any
 import pytest
 
 from trivet.node.health.external import NoAnswer, NotRunning
-from trivet.node.services.rabbitmq import broker, cluster, questions
-from trivet.node.services.rabbitmq.broker import Refused
-from trivet.node.services.rabbitmq.cluster import MARK, Member, Report, broker_name, why_not_form
+from trivet.node.services.rabbitmq import broker, cluster, queries
+from trivet.node.services.rabbitmq.broker import BrokerError
+from trivet.node.services.rabbitmq.cluster import MARKER_FILE, Member, Report, broker_name, why_cannot_form
 from trivet.node.services.rabbitmq.definitions import Definitions
 
 NODES = ("node-1", "node-2", "node-3")
@@ -21,7 +21,7 @@ NOTHING = {name: Report(name, "none", up=False, members=()) for name in NODES}
 GOOD = {"count": 0, "names": []}
 
 
-def looked(*members: str, **other: Any) -> dict[str, Any]:
+def broker_status(*members: str, **other: Any) -> dict[str, Any]:
     """Build the status of a serving broker."""
     names = [broker_name(name) for name in members]
     queues = dict.fromkeys(("not_member", "stopped", "leaderless", "unsynchronised"), GOOD)
@@ -45,13 +45,13 @@ class Brokers:
     def answer(self, node: str, expression: str) -> Any:
         if node not in self.statuses:
             raise NotRunning(f"{node} is not there")
-        if expression == questions.LOOK:
+        if expression == queries.STATUS:
             return self.statuses[node]
         if "filelib:is_file" in expression:
             return {"member": self.member.get(node, False), "members": self.statuses[node]["members"]}
         self.asked.append((node, expression))
         if "join_cluster" in expression and self.refusals:
-            raise Refused(self.refusals.pop())
+            raise BrokerError(self.refusals.pop())
         return {}
 
 
@@ -66,27 +66,27 @@ def member(tmp_path: Path) -> Member:
     return Member("node-1", NODES[1:], tmp_path)
 
 
-def saved(member: Member, *nodes: str) -> None:
+def save_members(member: Member, *nodes: str) -> None:
     """Write the cluster's members in RabbitMQ's on-disk format."""
     names = ",".join(f"'{broker_name(node)}'" for node in nodes)
     (member.directory / "cluster_nodes.config").write_text(f"{{[{names}],[{names}]}}.\n")
 
 
 def test_forms_a_new_cluster_only_if_no_node_has_data() -> None:
-    assert why_not_form(NODES, NOTHING) is None
+    assert why_cannot_form(NODES, NOTHING) is None
     unfinished = replace(NOTHING["node-2"], data="unfinished")
-    assert why_not_form(NODES, {**NOTHING, "node-2": unfinished}) is None
+    assert why_cannot_form(NODES, {**NOTHING, "node-2": unfinished}) is None
 
 
 @pytest.mark.parametrize("up", [True, False])
 def test_does_not_form_a_cluster_if_one_exists(up: bool) -> None:
     other = Report("node-3", "member", up, tuple(map(broker_name, NODES)))
-    assert "node-3" in (why_not_form(NODES, {**NOTHING, "node-3": other}) or "")
+    assert "node-3" in (why_cannot_form(NODES, {**NOTHING, "node-3": other}) or "")
 
 
 def test_does_not_form_a_cluster_while_a_node_is_unreachable() -> None:
     reports = {name: report for name, report in NOTHING.items() if name != "node-2"}
-    assert "node-2" in (why_not_form(NODES, reports) or "")
+    assert "node-2" in (why_cannot_form(NODES, reports) or "")
 
 
 def test_rejects_an_invalid_report() -> None:
@@ -96,31 +96,31 @@ def test_rejects_an_invalid_report() -> None:
 
 def test_detects_membership_from_the_marker_or_saved_peers(member: Member, brokers: Brokers) -> None:
     assert member.report().data == "none"
-    saved(member, "node-1")
+    save_members(member, "node-1")
     assert member.report().data == "unfinished"
-    saved(member, "node-1", "node-2")
+    save_members(member, "node-1", "node-2")
     assert member.report() == Report("node-1", "member", False, (broker_name("node-1"), broker_name("node-2")))
-    saved(member, "node-1")
-    (member.directory / MARK).touch()
+    save_members(member, "node-1")
+    (member.directory / MARKER_FILE).touch()
     assert member.report().data == "member"
 
 
 def test_starts_a_member_without_waiting(member: Member, brokers: Brokers) -> None:
-    saved(member, *NODES)
+    save_members(member, *NODES)
     assert member.start() == "started"
     assert brokers.started == [("start", "--no-block", "rabbitmq-server")]
     assert brokers.asked == []
 
 
 def test_does_not_start_without_data_until_a_peer_can_be_joined(member: Member, brokers: Brokers) -> None:
-    brokers.statuses[broker_name("node-2")] = looked("node-2")
+    brokers.statuses[broker_name("node-2")] = broker_status("node-2")
     assert member.start() == "nobody"
     assert brokers.started == []
 
 
 def test_joins_an_existing_member(member: Member, brokers: Brokers) -> None:
-    brokers.statuses[broker_name("node-1")] = looked("node-1")
-    brokers.statuses[broker_name("node-3")] = looked("node-3")
+    brokers.statuses[broker_name("node-1")] = broker_status("node-1")
+    brokers.statuses[broker_name("node-3")] = broker_status("node-3")
     brokers.member[broker_name("node-3")] = True
     assert member.start() == "joined"
     words = [expression for node, expression in brokers.asked if node == broker_name("node-1")]
@@ -129,8 +129,8 @@ def test_joins_an_existing_member(member: Member, brokers: Brokers) -> None:
 
 
 def test_replacement_machine_takes_over_the_old_membership(member: Member, brokers: Brokers) -> None:
-    brokers.statuses[broker_name("node-1")] = looked("node-1")
-    brokers.statuses[broker_name("node-2")] = looked(*NODES)
+    brokers.statuses[broker_name("node-1")] = broker_status("node-1")
+    brokers.statuses[broker_name("node-2")] = broker_status(*NODES)
     brokers.member[broker_name("node-2")] = True
     brokers.refusals = ['{inconsistent_cluster,"Node thinks it is clustered"}']
     assert member.start() == "joined"
@@ -139,37 +139,37 @@ def test_replacement_machine_takes_over_the_old_membership(member: Member, broke
 
 
 def test_failed_join_leaves_no_marker(member: Member, brokers: Brokers) -> None:
-    brokers.statuses[broker_name("node-1")] = looked("node-1")
-    brokers.statuses[broker_name("node-2")] = looked("node-2")
+    brokers.statuses[broker_name("node-1")] = broker_status("node-1")
+    brokers.statuses[broker_name("node-2")] = broker_status("node-2")
     brokers.member[broker_name("node-2")] = True
     brokers.refusals = ["{badrpc,nodedown}"]
-    with pytest.raises(Refused):
+    with pytest.raises(BrokerError):
         member.start()
     assert not member.marked
 
 
 def test_refuses_to_choose_between_two_clusters(member: Member, brokers: Brokers) -> None:
     for node in NODES[1:]:
-        brokers.statuses[broker_name(node)] = looked(node)
+        brokers.statuses[broker_name(node)] = broker_status(node)
         brokers.member[broker_name(node)] = True
-    with pytest.raises(Refused, match="different clusters"):
+    with pytest.raises(BrokerError, match="different clusters"):
         member.start()
 
 
 def test_member_with_data_does_not_form_a_cluster(member: Member, brokers: Brokers) -> None:
-    saved(member, *NODES)
-    with pytest.raises(Refused, match="already has cluster data"):
+    save_members(member, *NODES)
+    with pytest.raises(BrokerError, match="already has cluster data"):
         member.form()
 
 
 @pytest.mark.parametrize(
     ("said", "missing"),
     [
-        (looked(*NODES), None),
-        (looked(*NODES, up=False), "it is waiting for its cluster"),
-        (looked(*NODES, not_member={"count": 2, "names": []}), "it has no replica of 2 queues"),
-        (looked(*NODES, stopped={"count": 1, "names": []}), "its replicas of 1 queues are not running"),
-        (looked(*NODES, stopped={"count": 1, "names": []}, maintenance=True), None),
+        (broker_status(*NODES), None),
+        (broker_status(*NODES, up=False), "it is waiting for its cluster"),
+        (broker_status(*NODES, not_member={"count": 2, "names": []}), "it has no replica of 2 queues"),
+        (broker_status(*NODES, stopped={"count": 1, "names": []}), "its replicas of 1 queues are not running"),
+        (broker_status(*NODES, stopped={"count": 1, "names": []}, maintenance=True), None),
     ],
 )
 def test_reports_why_the_broker_is_not_ready(
@@ -177,12 +177,12 @@ def test_reports_why_the_broker_is_not_ready(
 ) -> None:
     brokers.statuses[broker_name("node-1")] = said
     assert member.not_ready_reason() == "it is not a cluster member"
-    (member.directory / MARK).touch()
+    (member.directory / MARKER_FILE).touch()
     assert member.not_ready_reason() == missing
 
 
 def test_no_queue_depends_on_a_broker_in_maintenance(member: Member, brokers: Brokers) -> None:
-    brokers.statuses[broker_name("node-1")] = looked(*NODES, maintenance=True)
+    brokers.statuses[broker_name("node-1")] = broker_status(*NODES, maintenance=True)
     assert member.critical_queues() == []
 
 
@@ -194,13 +194,13 @@ def erl_call(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return program
 
 
-def says(program: Path, script: str) -> None:
+def write_script(program: Path, script: str) -> None:
     program.write_text(f'#!/bin/sh\necho "$@" > {program}.words\ncat > {program}.text\n{script}\n')
     program.chmod(0o755)
 
 
 def test_passes_the_expression_on_standard_input(erl_call: Path) -> None:
-    says(erl_call, """printf '{"said": [1]}'""")
+    write_script(erl_call, """printf '{"said": [1]}'""")
     assert broker.Broker("rabbit@node-1").evaluate("[1]", 5) == [1]
     assert "-sname rabbit@node-1" in Path(f"{erl_call}.words").read_text()
     assert "[1]" in Path(f"{erl_call}.text").read_text()
@@ -211,15 +211,15 @@ def test_passes_the_expression_on_standard_input(erl_call: Path) -> None:
 @pytest.mark.parametrize(
     ("script", "problem"),
     [
-        ("""printf '{"refused": "no"}'""", Refused),
-        ("""printf '{"failed": "error: badarg"}'""", Refused),
+        ("""printf '{"refused": "no"}'""", BrokerError),
+        ("""printf '{"failed": "error: badarg"}'""", BrokerError),
         ("printf nonsense", NoAnswer),
         ("echo 'failed to connect to node' >&2; exit 1", NotRunning),
         ("sleep 20", NoAnswer),
     ],
 )
 def test_maps_erl_call_failures_to_exceptions(erl_call: Path, script: str, problem: type[Exception]) -> None:
-    says(erl_call, script)
+    write_script(erl_call, script)
     with pytest.raises(problem):
         broker.Broker("rabbit@node-1").evaluate("ok", 0.5)
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.desired_state import DesiredState, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, ExpectedNode
 from trivet.node.health.facts import Drain, HostFacts, NodeFacts, by_name
 from trivet.node.health.findings import State
 from trivet.node.services.proxy.facts import ProxiesFacts, ProxyServer
@@ -26,20 +26,20 @@ SERVERS = tuple(
 SOME = Queues(count=7, names=("shop/orders",))
 
 
-def judged(drains: tuple[str, ...] = (), **brokers: RabbitmqFacts) -> list[tuple[str | None, State, str]]:
+def check_health(drains: tuple[str, ...] = (), **brokers: RabbitmqFacts) -> list[tuple[str | None, State, str]]:
     """Return the node, state and reason of each finding. Nodes that are not given are healthy."""
     facts = {}
     for name in NODES:
         broker = brokers.get(name.replace("-", "_"), GOOD)
         host = HostFacts(drains={"rabbitmq": Drain(owner="run")} if name in drains else {})
         facts[name] = NodeFacts(node=name, services=by_name(broker, ProxiesFacts(servers=SERVERS)), host=host)
-    nodes = tuple(NodeExpectation(name, f"192.0.2.{number}") for number, name in enumerate(NODES, 1))
+    nodes = tuple(ExpectedNode(name, f"192.0.2.{number}") for number, name in enumerate(NODES, 1))
     cluster = Cluster(DesiredState("test", nodes), facts)
     return [(item.node, item.state, item.reason) for item in findings(cluster)]
 
 
 def test_three_brokers_in_one_cluster_are_healthy() -> None:
-    assert judged() == []
+    assert check_health() == []
 
 
 @pytest.mark.parametrize(
@@ -58,14 +58,14 @@ def test_three_brokers_in_one_cluster_are_healthy() -> None:
     ],
 )
 def test_reports_a_broker_problem_on_its_node(broker: RabbitmqFacts, state: State, words: str) -> None:
-    found = judged(node_1=broker)
+    found = check_health(node_1=broker)
     assert [item[1] for item in found if item[0] == "node-1"] == [state]
     assert words in found[0][2]
 
 
 def test_reports_a_broker_in_a_separate_cluster() -> None:
     alone = replace(GOOD, members=BROKERS[:1], running=BROKERS[:1])
-    found = judged(node_1=alone)
+    found = check_health(node_1=alone)
     assert ("node-1", State.BROKEN) in [(node, state) for node, state, _ in found]
 
 
@@ -73,17 +73,17 @@ def test_missing_broker_is_busy_if_drained() -> None:
     stopped = RabbitmqFacts(unit="inactive", error="failed to connect", down=True)
     without = replace(GOOD, running=BROKERS[:2])
     others = {"node_1": without, "node_2": without, "node_3": stopped}
-    assert [state for node, state, _ in judged(**others) if node is None] == [State.BROKEN]
-    assert [state for node, state, _ in judged(drains=("node-3",), **others) if node is None] == [State.BUSY]
+    assert [state for node, state, _ in check_health(**others) if node is None] == [State.BROKEN]
+    assert [state for node, state, _ in check_health(drains=("node-3",), **others) if node is None] == [State.BUSY]
 
 
 def test_leaderless_queue_is_a_cluster_finding() -> None:
-    found = judged(node_2=replace(GOOD, leaderless=SOME))
+    found = check_health(node_2=replace(GOOD, leaderless=SOME))
     assert [(node, state) for node, state, _ in found] == [(None, State.BROKEN)]
 
 
 def test_dead_letters_are_reported_without_blocking_changes() -> None:
-    found = judged(node_2=replace(GOOD, dead_letters=7))
+    found = check_health(node_2=replace(GOOD, dead_letters=7))
     assert [(node, state) for node, state, _ in found] == [(None, State.HEALTHY)]
     assert "7 messages moved to the queue trivet-dead-letters after 1000 redeliveries" in found[0][2]
 

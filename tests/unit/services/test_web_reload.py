@@ -13,7 +13,7 @@ from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.health.external import NoAnswer
 from trivet.node.health.http import Response
-from trivet.node.services.proxy.haproxy import DRAINED_ANSWER, TAKING_ANSWER
+from trivet.node.services.proxy.haproxy import ACTIVE_RESPONSE, DRAINED_RESPONSE
 from trivet.node.services.web import reload as web
 
 UNIT = "php8.4-fpm.service"
@@ -28,7 +28,7 @@ class Node:
         self.children.parent.mkdir(parents=True)
         self.children.write_text("11 12 ")
         self.state = "active"
-        self.answers = {"10.0.0.2": TAKING_ANSWER, "10.0.0.3": TAKING_ANSWER}
+        self.answers = {"10.0.0.2": ACTIVE_RESPONSE, "10.0.0.3": ACTIVE_RESPONSE}
         self.pages = {"10.0.0.2": 200, "10.0.0.3": 200}
         self.under_way = [2, 1, 0]
         self.fails = False
@@ -66,9 +66,11 @@ def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Node:
     monkeypatch.setattr(web, "PROCESSES", tmp_path / "proc")
     monkeypatch.setattr(web, "run_command", made.command)
     monkeypatch.setattr(web, "unit_state", lambda unit, _deadline: made.state if unit == UNIT else "inactive")
-    monkeypatch.setattr(web, "agent_answer", lambda _service, address: made.answers.get(address))
+    monkeypatch.setattr(web, "query_agent", lambda _service, address: made.answers.get(address))
     monkeypatch.setattr(web, "http_get", made.get)
-    monkeypatch.setattr("time.sleep", lambda seconds: made.note("wait") if seconds == web.TAKEN_SECONDS else None)
+    monkeypatch.setattr(
+        "time.sleep", lambda seconds: made.note("wait") if seconds == web.DRAIN_PROPAGATION_SECONDS else None
+    )
     return made
 
 
@@ -86,7 +88,7 @@ def test_drains_the_node_until_the_new_workers_serve(node: Node) -> None:
 
 @pytest.mark.parametrize("count", [1, 3])
 def test_does_not_drain_the_only_serving_node(node: Node, count: int) -> None:
-    node.answers["10.0.0.2"] = DRAINED_ANSWER
+    node.answers["10.0.0.2"] = DRAINED_RESPONSE
     node.pages["10.0.0.3"] = 502
     assert web.reload_php([UNIT], views.config(1, count))["drained"] is False
     assert node.happened == ["reload"]

@@ -20,15 +20,15 @@ from trivet.changes.rollout.rotations import Rotations
 from trivet.chaos import run as chaos_run
 from trivet.cli.main import main as trivet
 from trivet.errors import RemoteError
-from trivet.machines.remote.login import MARK
-from trivet.node.agent.commands import answer as agent
+from trivet.machines.remote.login import OUTPUT_MARKER
+from trivet.node.agent.commands import dispatch as agent
 
 try:
     from trivet.node.specs.php import PACKAGE_OF as PHP_EXTENSIONS
 except ModuleNotFoundError:  # 260d6c55
     PHP_EXTENSIONS = {}
 
-__all__ = ["MARK", "PHP_EXTENSIONS", "TOKEN", "Fault", "ShopServer", "agent", "trivet", "write_magento"]
+__all__ = ["OUTPUT_MARKER", "PHP_EXTENSIONS", "TOKEN", "Fault", "ShopServer", "agent", "trivet", "write_magento"]
 
 CONSOLE_MODULE = "trivet.console.server"
 RUNNER_MODULE = "trivet.console_backend.runner"
@@ -68,7 +68,7 @@ class SimulatedCluster:
 
 def simulate_chaos(folder):
     """Run all later chaos scenarios on the fake lab, which is unhealthy while a node has no power."""
-    world = fake_lab.World(folder)
+    world = fake_lab.FakeLab(folder)
     world.ground.power_off = lambda nodes: world.ground.set_broken(True)
     world.ground.power_on = lambda nodes: world.ground.set_broken(False)
-    chaos_run._parts = lambda *arguments: world.parts
+    chaos_run._build_dependencies = lambda *arguments: world.parts

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from trivet.changes.sync.keys import given_keys, keys_of, opens, with_keys
+from trivet.changes.sync.keys import can_decrypt, parse_keys, read_env_keys, with_keys
 from trivet.errors import InputError
 
 FIRST, SECOND = "a" * 32, "base64" + base64.b64encode(b"\xfe" * 32).decode()
@@ -30,8 +30,8 @@ SEALED = (
     ],
 )
 def test_rotated_keys_are_found_in_their_order(text: str) -> None:
-    keys = given_keys(text, "env.php")
-    assert all(opens(keys, value) and not opens(keys[::-1], value) for value in SEALED)
+    keys = parse_keys(text, "env.php")
+    assert all(can_decrypt(keys, value) and not can_decrypt(keys[::-1], value) for value in SEALED)
 
 
 @pytest.mark.parametrize(
@@ -40,7 +40,7 @@ def test_rotated_keys_are_found_in_their_order(text: str) -> None:
 )
 def test_rejects_an_invalid_key_without_printing_it(text: str) -> None:
     with pytest.raises(InputError, match=r"env\.php") as caught:
-        given_keys(text, "env.php")
+        parse_keys(text, "env.php")
     assert FIRST not in caught.value.message
 
 
@@ -48,4 +48,4 @@ def test_rejects_an_invalid_key_without_printing_it(text: str) -> None:
 def test_writes_any_keys_and_changes_nothing_else(keys: list[str]) -> None:
     php = "<?php return ['crypt' => ['key' => 'x'], 'db' => getenv('DB')];"
     written = with_keys(php, "env.php", keys)
-    assert list(keys_of(written, "env.php")) == keys and with_keys(written, "env.php", ["x"]) == php
+    assert list(read_env_keys(written, "env.php")) == keys and with_keys(written, "env.php", ["x"]) == php

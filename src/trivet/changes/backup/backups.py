@@ -8,22 +8,22 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from trivet.changes.run.lease import run_owner
-from trivet.changes.run.tracked_run import recorded
+from trivet.changes.run.tracked_run import track_run
 from trivet.errors import ChangeHalted, InputError, RemoteError
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
 from trivet.node.common.command import transient
 from trivet.node.health.facts import LeaseMode
-from trivet.node.services.backup.catalogue import Backup, backup_of
+from trivet.node.services.backup.catalogue import Backup, parse_manifest
 from trivet.node.specs.backup import ENABLED
 
-MAKE_SECONDS = 24 * 3600.0
-ASK_SECONDS = 900.0
+CREATE_SECONDS = 24 * 3600.0
+QUERY_SECONDS = 900.0
 PRUNE_SECONDS = 7 * 3600.0
 STOP_SECONDS = 180.0
-BY_HAND = "trivet-backup-by-hand"
+MANUAL_BACKUP_UNIT = "trivet-backup-by-hand"
 
-Tell = Callable[[str, str], None]
+LogFunction = Callable[[str, str], None]
 """Receives a progress message as (node, text)."""
 
 
@@ -42,7 +42,7 @@ class Listing:
     told: list[str]
 
 
-def need_backups(environment: Environment) -> None:
+def require_backups(environment: Environment) -> None:
     if not environment.terms[ENABLED]:
         raise InputError(
             f"backups are not enabled for {environment.name}: set backup_enabled: true in its inventory",
@@ -50,7 +50,7 @@ def need_backups(environment: Environment) -> None:
         )
 
 
-def some_node(nodes: Nodes) -> Node:
+def reachable_node(nodes: Nodes) -> Node:
     """Return the first reachable service node. Raise RemoteError if there is none."""
     environment = nodes.environment
     reached = [result.node for result in nodes.run_on(environment.nodes, ["true"], timeout=15) if result.reached]
@@ -59,35 +59,35 @@ def some_node(nodes: Nodes) -> Node:
     return environment.node(reached[0])
 
 
-def read_all(nodes: Nodes) -> Listing:
-    response = nodes.agent(some_node(nodes), "backup", "list", timeout=ASK_SECONDS)
-    return Listing([backup_of(item) for item in response["backups"]], response["damaged"], response["told"])
+def list_backups(nodes: Nodes) -> Listing:
+    response = nodes.agent(reachable_node(nodes), "backup", "list", timeout=QUERY_SECONDS)
+    return Listing([parse_manifest(item) for item in response["backups"]], response["damaged"], response["told"])
 
 
-def chosen(nodes: Nodes, name: str) -> Backup:
+def get_backup(nodes: Nodes, name: str) -> Backup:
     """Return the backup with this id or name, or the newest if ``name`` is empty.
 
     Raises:
         InputError: the backup does not exist or cannot be restored.
     """
-    return named(nodes.environment, read_all(nodes), name)
+    return find_backup(nodes.environment, list_backups(nodes), name)
 
 
-def named(environment: Environment, there: Listing, name: str) -> Backup:
+def find_backup(environment: Environment, listing: Listing, name: str) -> Backup:
     """Like :func:`get_backup`, but search an existing listing."""
     label = environment.label
-    if reason := there.damaged.get(name):
+    if reason := listing.damaged.get(name):
         raise InputError(f"backup {name} cannot be restored: {reason}", f"trivet backup list {label}")
-    if not there.backups:
+    if not listing.backups:
         raise InputError(f"{label} has no backup yet", f"trivet backup create {label}")
-    backups = there.backups
+    backups = listing.backups
     backup = next((item for item in backups if name in (item.id, item.keep)), None) if name else backups[-1]
     if backup is None:
         raise InputError(f"{environment.name} has no backup {name}", f"trivet backup list {label}")
     return backup
 
 
-def create(environment: Environment, keep: str, *, anywhere: bool, tell: Tell) -> Backup:
+def create(environment: Environment, keep: str, *, anywhere: bool, log: LogFunction) -> Backup:
     """Create a backup now. Its lease blocks other changes but not self-healing.
 
     Args:
@@ -98,21 +98,21 @@ def create(environment: Environment, keep: str, *, anywhere: bool, tell: Tell) -
         ChangeHalted: no node is eligible.
         RemoteError: the backup failed. Earlier backups are unaffected.
     """
-    need_backups(environment)
+    require_backups(environment)
     purpose = f"backup {keep}".strip()
-    with Nodes(environment) as nodes, recorded(nodes, "backup", purpose, mode=LeaseMode.NO_CHANGE) as run:
-        node = _fit(nodes, anywhere=anywhere)
-        tell(node.name, "creating the backup")
-        backup = _made(nodes, node, keep, run.owner, tell)
+    with Nodes(environment) as nodes, track_run(nodes, "backup", purpose, mode=LeaseMode.NO_CHANGE) as run:
+        node = _eligible_node(nodes, anywhere=anywhere)
+        log(node.name, "creating the backup")
+        backup = _run_backup(nodes, node, keep, run.owner, log)
         run.result = {"backup": backup.id, "node": node.name}
         return backup
 
 
-def _fit(nodes: Nodes, *, anywhere: bool) -> Node:
+def _eligible_node(nodes: Nodes, *, anywhere: bool) -> Node:
     environment = nodes.environment
     argv = ("backup", "fit")
-    results = nodes.at_once(lambda node: nodes.asked(node, argv), environment.nodes)
-    reasons_by_node = {result.node: nodes.answer(result, argv)["why"] for result in results if result.reached}
+    results = nodes.in_parallel(lambda node: nodes.run_agent(node, argv), environment.nodes)
+    reasons_by_node = {result.node: nodes.parse_response(result, argv)["why"] for result in results if result.reached}
     eligible = [name for name, reason in reasons_by_node.items() if reason is None]
     if eligible or (anywhere and reasons_by_node):
         return environment.node((eligible or list(reasons_by_node))[0])
@@ -122,41 +122,41 @@ def _fit(nodes: Nodes, *, anywhere: bool) -> Node:
     )
 
 
-def _made(nodes: Nodes, node: Node, keep: str, owner: str, tell: Tell) -> Backup:
+def _run_backup(nodes: Nodes, node: Node, keep: str, owner: str, log: LogFunction) -> Backup:
     argv = ["backup", "create", "--owner", owner, "--keep", keep, "--anywhere"]
     # A separate unit runs at low priority, and can be stopped even if this process has died.
-    unit = ["--collect", "--wait", "--pipe", f"--unit={BY_HAND}"]
+    unit = ["--collect", "--wait", "--pipe", f"--unit={MANUAL_BACKUP_UNIT}"]
     low_priority = ["--property=Nice=15", "--property=CPUWeight=20", "--property=IOSchedulingClass=idle"]
     try:
         result = nodes.follow(
             node,
             transient([*unit, *low_priority], "trivet-agent", *argv),
-            lambda line: tell(node.name, line),
-            MAKE_SECONDS,
+            lambda line: log(node.name, line),
+            CREATE_SECONDS,
         )
     except BaseException:
-        nodes.asked(node, ("backup", "stop"), STOP_SECONDS)
+        nodes.run_agent(node, ("backup", "stop"), STOP_SECONDS)
         raise
-    return backup_of(nodes.answer(result, argv[:2]))
+    return parse_manifest(nodes.parse_response(result, argv[:2]))
 
 
 def stop(environment: Environment) -> list[str]:
     """Stop any running backup, and return the nodes that were running one. No new backup starts for an hour."""
-    need_backups(environment)
+    require_backups(environment)
     argv = ("backup", "stop", "--owner", run_owner())
     with Nodes(environment) as nodes:
-        some_node(nodes)
-        results = nodes.at_once(lambda node: nodes.asked(node, argv, STOP_SECONDS), environment.nodes)
-        return [item.node for item in results if item.reached and nodes.answer(item, argv[:2])["stopped"]]
+        reachable_node(nodes)
+        results = nodes.in_parallel(lambda node: nodes.run_agent(node, argv, STOP_SECONDS), environment.nodes)
+        return [item.node for item in results if item.reached and nodes.parse_response(item, argv[:2])["stopped"]]
 
 
-def forget(environment: Environment, names: Sequence[str]) -> list[str]:
+def delete(environment: Environment, names: Sequence[str]) -> list[str]:
     """Delete backups from the repository and return their ids. Raise InputError for an unknown name."""
-    need_backups(environment)
+    require_backups(environment)
     with Nodes(environment) as nodes:
-        listing = read_all(nodes)
-        ids = [name if name in listing.damaged else named(environment, listing, name).id for name in names]
-        nodes.agent(some_node(nodes), "backup", "forget", *ids, timeout=PRUNE_SECONDS)
+        listing = list_backups(nodes)
+        ids = [name if name in listing.damaged else find_backup(environment, listing, name).id for name in names]
+        nodes.agent(reachable_node(nodes), "backup", "forget", *ids, timeout=PRUNE_SECONDS)
     return ids
 
 

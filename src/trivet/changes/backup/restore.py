@@ -13,23 +13,30 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
 
-from trivet.changes.backup.backups import ASK_SECONDS, Listing, named, need_backups, read_all, some_node
+from trivet.changes.backup.backups import (
+    QUERY_SECONDS,
+    Listing,
+    find_backup,
+    list_backups,
+    reachable_node,
+    require_backups,
+)
 from trivet.changes.deploy.steps import DeploySteps
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.run.events import Listener, Progressed, RunStarted, StepEnded, StepStarted
-from trivet.changes.run.tracked_run import Recorded, recorded
+from trivet.changes.run.tracked_run import TrackedRun, track_run
 from trivet.errors import ChangeHalted, InputError, RemoteError, TrivetError
 from trivet.machines.ansible import run_playbook
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node, labels
-from trivet.node.services.backup.catalogue import LATEST, Backup, before
+from trivet.node.services.backup.catalogue import LATEST, Backup, newest_before
 from trivet.node.services.backup.eligibility import WRITER
-from trivet.node.services.backup.files import CLOCKS_SECONDS
+from trivet.node.services.backup.files import CLOCK_SKEW_SECONDS
 from trivet.node.services.cache.keys import ALL
 from trivet.node.specs import cache, solr
 from trivet.node.specs.backup import DIRECTORY
 
-LONG_SECONDS = 24 * 3600.0
+RESTORE_SECONDS = 24 * 3600.0
 JOIN_SECONDS = 6 * 3600.0
 HOOK = "post_deploy"
 
@@ -122,39 +129,39 @@ class RestorePlan:
         }
 
 
-def plan(environment: Environment, wish: RestoreTarget) -> RestorePlan:
+def plan(environment: Environment, request: RestoreTarget) -> RestorePlan:
     """Plan a restore without changing anything. Raise InputError if no backup matches."""
-    need_backups(environment)
+    require_backups(environment)
     with Nodes(environment) as nodes:
-        return planned(environment, wish, _backup_for(environment, read_all(nodes), wish))
+        return build_plan(environment, request, _select_backup(environment, list_backups(nodes), request))
 
 
-def _backup_for(environment: Environment, there: Listing, wish: RestoreTarget) -> Backup:
+def _select_backup(environment: Environment, listing: Listing, request: RestoreTarget) -> Backup:
     list_command = f"trivet backup list {environment.label}"
     # Ignore backups dated in the future: the clock was set back since, so they are older than they appear.
-    now = time.time() + CLOCKS_SECONDS
+    now = time.time() + CLOCK_SKEW_SECONDS
     backup: Backup | None
-    if wish.backup:
-        backup = named(environment, there, wish.backup)
+    if request.backup:
+        backup = find_backup(environment, listing, request.backup)
     else:
-        backup = before(there.backups, now if wish.moment is None else min(now, wish.moment))
+        backup = newest_before(listing.backups, now if request.moment is None else min(now, request.moment))
         if backup is None:
             raise InputError(f"{environment.name} has no backup from before that time", list_command)
-    if wish.moment is not None and wish.moment < backup.ended:
+    if request.moment is not None and request.moment < backup.ended:
         raise InputError(f"backup {backup.id} was created after that time", list_command)
     return backup
 
 
-READ = "restore the backup into a temporary database server on one node"
-REPEAT = "replay the binary log up to the requested time"
+READ_DESCRIPTION = "restore the backup into a temporary database server on one node"
+REPLAY_DESCRIPTION = "replay the binary log up to the requested time"
 
 
-def planned(environment: Environment, wish: RestoreTarget, backup: Backup) -> RestorePlan:
-    read = {"read": READ if wish.moment is None else f"{READ}; {REPEAT}"}
+def build_plan(environment: Environment, request: RestoreTarget, backup: Backup) -> RestorePlan:
+    read = {"read": READ_DESCRIPTION if request.moment is None else f"{READ_DESCRIPTION}; {REPLAY_DESCRIPTION}"}
     kept = f"before_{backup.id.replace('-', '_')}"
-    match wish.aim:
+    match request.aim:
         case RestoreScope.BESIDE:
-            steps = {**read, "load": f"load the tables into the new database {wish.into}"}
+            steps = {**read, "load": f"load the tables into the new database {request.into}"}
             impact, kept = "nothing", ""
         case RestoreScope.DATABASE:
             steps = {
@@ -166,8 +173,8 @@ def planned(environment: Environment, wish: RestoreTarget, backup: Backup) -> Re
             impact, kept = "requests are held for a few seconds", f"database {kept}"
         case RestoreScope.FILES:
             steps = {"files": "restore the files from the repository, renaming whatever is at that path"}
-            impact, kept = "nothing", f"*.before-{backup.id}" if wish.path and not wish.into else ""
-            if wish.path.strip("/") == solr.COPY and not wish.into:
+            impact, kept = "nothing", f"*.before-{backup.id}" if request.path and not request.into else ""
+            if request.path.strip("/") == solr.COPY and not request.into:
                 steps = {"files": "restore the Solr cores from the repository and restart Solr"}
                 impact, kept = "requests to Solr are held during the restore", f"{solr.LIVE}/before"
         case RestoreScope.EVERYTHING:
@@ -183,7 +190,7 @@ def planned(environment: Environment, wish: RestoreTarget, backup: Backup) -> Re
                 f"errors from the `stop` step until `{labels.label('serve')}`",
                 f"before-{backup.id} in {DIRECTORY.default} on one node",
             )
-    return RestorePlan(environment.name, wish, backup, steps, impact, kept)
+    return RestorePlan(environment.name, request, backup, steps, impact, kept)
 
 
 @dataclass(slots=True)
@@ -201,46 +208,46 @@ class RestoreReport:
 
 
 class Restore:
-    def __init__(self, environment: Environment, made: RestorePlan, listener: Listener) -> None:
+    def __init__(self, environment: Environment, restore_plan: RestorePlan, listener: Listener) -> None:
         self._environment = environment
-        self._plan = made
-        self._wish = made.wish
+        self._plan = restore_plan
+        self._request = restore_plan.wish
         self._listener = listener
-        self._report = RestoreReport(made)
+        self._report = RestoreReport(restore_plan)
 
     def apply(self) -> RestoreReport:
         """Run the restore. A failure before the ``exchange``, ``stop`` or ``files`` step leaves live data unchanged."""
         started = time.monotonic()
-        with Nodes(self._environment) as nodes, recorded(nodes, "restore", self._plan.purpose) as run:
+        with Nodes(self._environment) as nodes, track_run(nodes, "restore", self._plan.purpose) as run:
             self._listener(RunStarted(run.journal, self._plan.purpose, self._plan.to_dict()))
             handlers = {
-                RestoreScope.BESIDE: self._beside,
-                RestoreScope.DATABASE: self._in_place,
-                RestoreScope.FILES: self._files,
-                RestoreScope.EVERYTHING: self._everything,
+                RestoreScope.BESIDE: self._restore_copy,
+                RestoreScope.DATABASE: self._restore_in_place,
+                RestoreScope.FILES: self._restore_files,
+                RestoreScope.EVERYTHING: self._restore_everything,
             }
-            handlers[self._wish.aim](nodes, run)
+            handlers[self._request.aim](nodes, run)
             self._report.seconds = round(time.monotonic() - started, 1)
             run.result = {"backup": self._plan.backup.id, **self._report.result}
         return self._report
 
-    def _beside(self, nodes: Nodes, run: Recorded) -> None:
-        self._step("load", lambda: self._load(nodes, _reader(nodes), self._wish.into))
+    def _restore_copy(self, nodes: Nodes, run: TrackedRun) -> None:
+        self._step("load", lambda: self._load(nodes, _load_node(nodes), self._request.into))
 
-    def _in_place(self, nodes: Nodes, run: Recorded) -> None:
+    def _restore_in_place(self, nodes: Nodes, run: TrackedRun) -> None:
         stamp = self._plan.backup.id.replace("-", "_")
-        node = _reader(nodes)
+        node = _load_node(nodes)
         # A copy left by an interrupted restore would block this one. Its data is all in the backup.
-        nodes.run(node, ["mariadb", "--execute", f"DROP DATABASE IF EXISTS restored_{stamp}"], ASK_SECONDS)
+        nodes.run(node, ["mariadb", "--execute", f"DROP DATABASE IF EXISTS restored_{stamp}"], QUERY_SECONDS)
         self._step("load", lambda: self._load(nodes, node, f"restored_{stamp}"))
-        steps = DeploySteps(self._environment, nodes, run.owner, self._tell)
-        argv = ("backup", "exchange", self._wish.database, f"restored_{stamp}", f"before_{stamp}")
+        steps = DeploySteps(self._environment, nodes, run.owner, self._log)
+        argv = ("backup", "exchange", self._request.database, f"restored_{stamp}", f"before_{stamp}")
 
         def exchange() -> None:
             try:
                 steps.stop_workers()
                 steps.hold()
-                self._report.result |= nodes.agent(node, *argv, timeout=ASK_SECONDS)
+                self._report.result |= nodes.agent(node, *argv, timeout=QUERY_SECONDS)
             except TrivetError:
                 with suppress(TrivetError):
                     steps.start_workers()
@@ -252,50 +259,61 @@ class Restore:
         self._step("exchange", exchange)
         self._step("refresh", lambda: self._refresh(nodes, steps))
 
-    def _files(self, nodes: Nodes, run: Recorded) -> None:
-        argv = ["files", "--id", self._plan.backup.id, "--path", self._wish.path, "--into", self._wish.into]
-        self._step("files", lambda: self._on(nodes, some_node(nodes), argv))
+    def _restore_files(self, nodes: Nodes, run: TrackedRun) -> None:
+        argv = ["files", "--id", self._plan.backup.id, "--path", self._request.path, "--into", self._request.into]
+        self._step("files", lambda: self._run_backup_command(nodes, reachable_node(nodes), argv))
 
-    def _everything(self, nodes: Nodes, run: Recorded) -> None:
-        steps = DeploySteps(self._environment, nodes, run.owner, self._tell)
+    def _restore_everything(self, nodes: Nodes, run: TrackedRun) -> None:
+        steps = DeploySteps(self._environment, nodes, run.owner, self._log)
         first, *others = self._environment.nodes
         name = self._plan.backup.id
-        self._step("read", lambda: self._on(nodes, first, ["prepare", "--id", name, *self._until()]))
+        self._step(
+            "read",
+            lambda: self._run_backup_command(nodes, first, ["prepare", "--id", name, *self._point_in_time_arguments()]),
+        )
         run.lease.check()
 
         def stop() -> None:
             steps.announce()
             steps.stop_workers()
-            nodes.agents(self._environment.nodes, "backup", "give-way", timeout=ASK_SECONDS)
+            nodes.agents(self._environment.nodes, "backup", "give-way", timeout=QUERY_SECONDS)
 
         def join() -> None:
             for node in others:
-                self._need(nodes, node, ["systemctl", "start", "mariadb"], JOIN_SECONDS)
+                self._run_checked(nodes, node, ["systemctl", "start", "mariadb"], JOIN_SECONDS)
             run_playbook(self._environment, "restore/accounts.yml", interruptible=False)
 
         def serve() -> None:
             for node in self._environment.machines:
-                nodes.agent(node, "release", "sync", "--wait", "60", timeout=ASK_SECONDS)
+                nodes.agent(node, "release", "sync", "--wait", "60", timeout=QUERY_SECONDS)
             self._refresh(nodes, steps)
             steps.release()
             steps.check_health()
 
         self._step("stop", stop)
-        self._step("install", lambda: self._on(nodes, first, ["install", "--id", name]))
+        self._step("install", lambda: self._run_backup_command(nodes, first, ["install", "--id", name]))
         self._step("join", join)
-        self._step("files", lambda: self._on(nodes, first, ["files", "--id", name]))
+        self._step("files", lambda: self._run_backup_command(nodes, first, ["files", "--id", name]))
         self._step("serve", serve)
 
     def _load(self, nodes: Nodes, node: Node, into: str) -> None:
-        tables = [word for table in self._wish.tables for word in ("--table", table)]
-        argv = ["load", "--id", self._plan.backup.id, *self._until(), "--database", self._wish.database, *tables]
-        self._on(nodes, node, [*argv, "--into", into])
+        tables = [word for table in self._request.tables for word in ("--table", table)]
+        argv = [
+            "load",
+            "--id",
+            self._plan.backup.id,
+            *self._point_in_time_arguments(),
+            "--database",
+            self._request.database,
+            *tables,
+        ]
+        self._run_backup_command(nodes, node, [*argv, "--into", into])
 
-    def _until(self) -> list[str]:
-        return [] if self._wish.moment is None else ["--to", str(self._wish.moment)]
+    def _point_in_time_arguments(self) -> list[str]:
+        return [] if self._request.moment is None else ["--to", str(self._request.moment)]
 
     def _refresh(self, nodes: Nodes, steps: DeploySteps) -> None:
-        node = some_node(nodes)
+        node = reachable_node(nodes)
         current = nodes.agent(node, "release", "list")["current"]
         if current is not None:
             steps.hook(current, HOOK, node.name)
@@ -304,20 +322,20 @@ class Restore:
         if self._environment.terms[cache.ENABLED]:
             nodes.agent(node, "cache", "purge", ALL)
 
-    def _on(self, nodes: Nodes, node: Node, words: list[str]) -> None:
+    def _run_backup_command(self, nodes: Nodes, node: Node, argv: list[str]) -> None:
         """Run a long ``backup`` subcommand on a node and log its progress."""
-        command = ["trivet-agent", "backup", *words]
-        result = nodes.follow(node, command, lambda line: self._tell(node.name, line), LONG_SECONDS)
+        command = ["trivet-agent", "backup", *argv]
+        result = nodes.follow(node, command, lambda line: self._log(node.name, line), RESTORE_SECONDS)
         try:
-            self._report.result |= nodes.answer(result, ["backup", words[0]])
+            self._report.result |= nodes.parse_response(result, ["backup", argv[0]])
         except RemoteError as error:
             raise ChangeHalted(error.message) from error
 
-    def _need(self, nodes: Nodes, node: Node, words: list[str], seconds: float) -> None:
-        result = nodes.run(node, words, seconds)
+    def _run_checked(self, nodes: Nodes, node: Node, argv: list[str], seconds: float) -> None:
+        result = nodes.run(node, argv, seconds)
         if result.code != 0:
-            raise ChangeHalted(f"{node.name}: {' '.join(words)}: {result.error or result.output}")
-        self._tell(node.name, f"{' '.join(words)}: done")
+            raise ChangeHalted(f"{node.name}: {' '.join(argv)}: {result.error or result.output}")
+        self._log(node.name, f"{' '.join(argv)}: done")
 
     def _step(self, name: str, work: Callable[[], None]) -> None:
         self._listener(StepStarted(name))
@@ -326,16 +344,16 @@ class Restore:
         self._report.steps[name] = round(time.monotonic() - started, 1)
         self._listener(StepEnded(name, self._report.steps[name]))
 
-    def _tell(self, node: str, text: str) -> None:
+    def _log(self, node: str, text: str) -> None:
         self._listener(Progressed(node, text))
 
 
-def _reader(nodes: Nodes) -> Node:
+def _load_node(nodes: Nodes) -> Node:
     """Choose the node for the disk-intensive load, avoiding the database writer if possible."""
     argv = ("backup", "fit")
     environment = nodes.environment
-    results = nodes.at_once(lambda node: nodes.asked(node, argv), environment.nodes)
-    responses = {result.node: nodes.answer(result, argv) for result in results if result.reached}
+    results = nodes.in_parallel(lambda node: nodes.run_agent(node, argv), environment.nodes)
+    responses = {result.node: nodes.parse_response(result, argv) for result in results if result.reached}
     if not responses:
         raise RemoteError(f"no node of {environment.name} is reachable", f"trivet status {environment.label}")
     # Older agents report only "why", not "writer".

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from trivet.containers.image import Recipe
 from trivet.errors import InputError
-from trivet.machines.scratch import image_of
+from trivet.machines.scratch import scratch_image
 from trivet.model import Environment
 from trivet.model.package_sources import PHP_SOURCE, PRESETS, PackageSource, php_versions
 from trivet.node.services.backup.catalogue import Backup
@@ -36,7 +36,7 @@ def verification_image(environment: Environment, backup: Backup) -> Recipe:
         php = backup.php or release.php
         if php not in php_versions(release, php_source):
             continue
-        image = image_of(release.name, source)
+        image = scratch_image(release.name, source)
         extensions = packages_of(php, backup.extensions or loaded_extensions(php, ()))
         packages = tuple(sorted({*image.packages, "redis-server", "zstd", f"php{php}-cli", *extensions}))
         image = replace(image, name=f"proof-{release.name}", packages=packages)

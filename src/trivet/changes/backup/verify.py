@@ -18,14 +18,14 @@ from pathlib import Path
 from typing import IO, Any
 
 import trivet
-from trivet.changes.backup.backups import ASK_SECONDS, chosen, manifest, need_backups, some_node
+from trivet.changes.backup.backups import QUERY_SECONDS, get_backup, manifest, reachable_node, require_backups
 from trivet.changes.backup.verification_image import verification_image
 from trivet.errors import GridError, RemoteError
 from trivet.machines.remote import Nodes, node_command
 from trivet.machines.scratch import EXCHANGE, ScratchDatabase, scratch_database
 from trivet.model import Environment, Node
 from trivet.node.agent import archive
-from trivet.node.services.backup.catalogue import Backup, Verification, backup_of
+from trivet.node.services.backup.catalogue import Backup, Verification, parse_manifest
 from trivet.node.services.backup.restic_errors import BUSY
 
 AGENT, MANIFEST = "agent.pyz", "manifest.json"
@@ -40,47 +40,47 @@ EXAMINER = ("python3", "-I", "-c", EXAMINE)
 EXAMINE_SECONDS = 12 * 3600.0
 MEMORY_MIB = 768
 
-Say = Callable[[str], None]
+LogFunction = Callable[[str], None]
 
 
-def prove(environment: Environment, name: str, say: Say) -> tuple[Backup, Verification]:
+def verify_backup(environment: Environment, name: str, log: LogFunction) -> tuple[Backup, Verification]:
     """Verify the backup with this id or name, or the newest, and record the result.
 
     Raises:
         InputError: there is no such backup.
         TrivetError: the verification could not run, so there is no result.
     """
-    need_backups(environment)
+    require_backups(environment)
     with Nodes(environment) as nodes:
-        backup = chosen(nodes, name)
-        return backup, _proven(nodes, backup, say)
+        backup = get_backup(nodes, name)
+        return backup, _verify(nodes, backup, log)
 
 
-def prove_next(environment: Environment, say: Say) -> tuple[Backup, Verification] | None:
+def verify_next_backup(environment: Environment, log: LogFunction) -> tuple[Backup, Verification] | None:
     """Verify the newest backup, unless it already has a result."""
-    need_backups(environment)
+    require_backups(environment)
     with Nodes(environment) as nodes:
-        data = nodes.agent(some_node(nodes), "backup", "next", timeout=ASK_SECONDS)["backup"]
+        data = nodes.agent(reachable_node(nodes), "backup", "next", timeout=QUERY_SECONDS)["backup"]
         if data is None:
             return None
-        backup = backup_of(data)
-        return backup, _proven(nodes, backup, say)
+        backup = parse_manifest(data)
+        return backup, _verify(nodes, backup, log)
 
 
-def _proven(nodes: Nodes, backup: Backup, say: Say) -> Verification:
-    node = some_node(nodes)
+def _verify(nodes: Nodes, backup: Backup, log: LogFunction) -> Verification:
+    node = reachable_node(nodes)
     label, image = f"verification of {backup.id}", verification_image(nodes.environment, backup)
-    with scratch_database(say, memory_mib=MEMORY_MIB, label=label, image=image) as server:
+    with scratch_database(log, memory_mib=MEMORY_MIB, label=label, image=image) as server:
         server.stop()
         (server.path / AGENT).write_bytes(archive.build(Path(trivet.__file__).parent))
         (server.path / MANIFEST).write_text(manifest(backup), encoding="utf-8")
-        say(f"restoring the database of {backup.id}")
-        database = _examined(server, nodes, node, backup, "database")
-        say(f"reading {backup.files.number} files of {backup.id}")
-        files = _examined(server, nodes, node, backup, "files")
+        log(f"restoring the database of {backup.id}")
+        database = _examine_part(server, nodes, node, backup, "database")
+        log(f"reading {backup.files.number} files of {backup.id}")
+        files = _examine_part(server, nodes, node, backup, "files")
         page = {"page": "", "problems": []}
         if not (database["problems"] or files["problems"]):
-            say(f"requesting the health page of the application in {backup.id}")
+            log(f"requesting the health page of the application in {backup.id}")
             page = json.loads(server.run([*EXAMINER, "page"], timeout=EXAMINE_SECONDS))
     problems = (*database["problems"], *files["problems"], *page["problems"])
     verification = Verification(
@@ -92,27 +92,27 @@ def _proven(nodes: Nodes, backup: Backup, say: Say) -> Verification:
         page=str(page["page"]),
     )
     argv = ["trivet-agent", "backup", "proved", backup.id]
-    nodes.answer(nodes.send(node, argv, json.dumps(asdict(verification)), ASK_SECONDS), argv[1:])
+    nodes.parse_response(nodes.send(node, argv, json.dumps(asdict(verification)), QUERY_SECONDS), argv[1:])
     return verification
 
 
-def _examined(server: ScratchDatabase, nodes: Nodes, node: Node, backup: Backup, part: str) -> dict[str, Any]:
+def _examine_part(server: ScratchDatabase, nodes: Nodes, node: Node, backup: Backup, part: str) -> dict[str, Any]:
     started = time.monotonic()
     try:
-        with reading(node, backup, part) as stream:
+        with stream_backup(node, backup, part) as stream:
             output = server.run([*EXAMINER, part], stdin=stream, timeout=EXAMINE_SECONDS)
     except RemoteError as error:
         if BUSY in error.message:
             raise
         # The backup counts as damaged only if the repository is reachable. Otherwise this raises.
-        nodes.agent(node, "backup", "list", timeout=ASK_SECONDS)
+        nodes.agent(node, "backup", "list", timeout=QUERY_SECONDS)
         return {"seconds": time.monotonic() - started, "problems": [error.message]}
     result: dict[str, Any] = json.loads(output)
     return result
 
 
 @contextmanager
-def reading(node: Node, backup: Backup, part: str) -> Iterator[IO[bytes]]:
+def stream_backup(node: Node, backup: Backup, part: str) -> Iterator[IO[bytes]]:
     """Stream a part of a backup from the repository: ``database`` (in mariadb-backup's format) or ``files``.
 
     Raises:

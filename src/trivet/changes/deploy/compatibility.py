@@ -16,7 +16,7 @@ from trivet.release.project import Project
 from trivet.release.project.application import Application
 from trivet.release.project.shop.requirements import PHP_SOURCE_LINE
 from trivet.release.project.trivet_yaml import FILE as OWN_FILE
-from trivet.release.runtime.versions import too_new
+from trivet.release.runtime.versions import version_errors
 
 
 def check_runtime(
@@ -43,11 +43,11 @@ def runtime_problems(
         return
     yield from _php_problems(environment, project, application)
     related = {item.service for item in application.relationships}
-    yield from too_new(
+    yield from version_errors(
         (service for service in project.services if service.id in related), environment.terms, environment.name
     )
     for kind, name, switch in (("rabbitmq", "RabbitMQ", rabbitmq.ENABLED), ("solr", "Solr", solr.ENABLED)):
-        if not environment.terms[switch] and (relationship := _relates_to(project, application, kind)):
+        if not environment.terms[switch] and (relationship := _find_relationship(project, application, kind)):
             yield InputError(
                 f"{application.file}: the relationship {relationship} needs {name}, but {environment.name} has none",
                 f"set {switch.name}: true in the inventory, and run trivet converge {environment.label}",
@@ -81,7 +81,7 @@ def _php_problems(environment: Environment, project: Project, application: Appli
         yield InputError(
             f"{need}, but {environment.name} has php:{' and php:'.join(available)}"
             + (f"; PHP {version} ships with Debian {native.version}" if native else ""),
-            add_source if version in PHP_VERSIONS else _unknown_php_remedy(version, application),
+            add_source if version in PHP_VERSIONS else _unsupported_php_hint(version, application),
         )
         return
     from_source = source is not None and version in source.versions
@@ -92,14 +92,14 @@ def _php_problems(environment: Environment, project: Project, application: Appli
             yield InputError(f"{application.file}: Debian has no extension `{name}` for PHP {version}", add_source)
 
 
-def _unknown_php_remedy(version: str, application: Application) -> str:
+def _unsupported_php_hint(version: str, application: Application) -> str:
     oldest, newest = PHP_VERSIONS[0], PHP_VERSIONS[-1]
     is_older = [int(part) for part in re.findall(r"\d+", version)] < [int(part) for part in oldest.split(".")]
     remedy = "upgrade Magento" if is_older else f"change `type` in {application.file}"
     return f"{remedy}: Trivet runs PHP {oldest} to {newest}"
 
 
-def _relates_to(project: Project, application: Application, kind: str) -> str | None:
+def _find_relationship(project: Project, application: Application, kind: str) -> str | None:
     """Return the name of the application's first relationship to this type of service."""
     kinds = {service.id: service.type for service in project.services}
     return next((item.name for item in application.relationships if kinds.get(item.service) == kind), None)

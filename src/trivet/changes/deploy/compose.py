@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Any
 
 from trivet.changes.deploy.compatibility import check_runtime
-from trivet.changes.deploy.database import Account, password, user_name
-from trivet.changes.deploy.plan import Data
+from trivet.changes.deploy.database import Account, derive_password, user_name
+from trivet.changes.deploy.plan import DataLocations
 from trivet.errors import InputError
 from trivet.model import Environment
 from trivet.node.services.application.instance import Instance, Mount
@@ -22,7 +22,7 @@ from trivet.node.specs import application as contract
 from trivet.node.specs import rabbitmq
 from trivet.node.specs.cache import ENABLED as CACHE_ENABLED
 from trivet.node.specs.files import MOUNT
-from trivet.node.specs.php import canonical
+from trivet.node.specs.php import normalize_extension
 from trivet.release.build import Release
 from trivet.release.build.recipe import extensions_of
 from trivet.release.project import Project, cron
@@ -30,20 +30,20 @@ from trivet.release.project.application import Application
 from trivet.release.project.services import DATABASES, Service
 from trivet.release.project.variables import for_php
 from trivet.release.runtime import access, cache, nginx, paths, php, routes, sites, stores, variables
-from trivet.release.runtime.access import Login, Reach, database_name, rights_of
-from trivet.release.runtime.generated import runs_magento, with_own_folders
+from trivet.release.runtime.access import Login, ServiceLocator, database_name, endpoint_privileges
+from trivet.release.runtime.generated import runs_magento, with_release_mounts
 from trivet.release.runtime.mail import smtp_host
-from trivet.release.runtime.paths import Places
+from trivet.release.runtime.paths import ReleasePaths
 from trivet.release.runtime.private import Protection
 
 MASTER_FILE, POOL_FILE = "/etc/trivet/php-fpm/master.conf", "/etc/trivet/php-fpm/pool.conf"
 """Node-specific PHP-FPM master and pool settings, written by the ``php_fpm`` role."""
-UNNAMED = "0" * 8
+NAME_PLACEHOLDER = "0" * 8
 """Placeholder suffix for an instance's name, which is a hash of the rest of the instance."""
 
 
 @dataclass(frozen=True, slots=True)
-class Composed:
+class DeployConfiguration:
     """Everything that a deploy sends to the nodes besides the code."""
 
     instance: Instance
@@ -54,11 +54,11 @@ class Composed:
     """The Solr cores with their files, by service id and core name."""
 
     @property
-    def data(self) -> Data:
+    def data(self) -> DataLocations:
         """The locations of the application's data."""
         databases = (name for account in self.accounts for name in account.rights)
         mounts = (mount.source for mount in self.instance.mounts if mount.shared)
-        return Data(self.instance.application, frozenset(databases), frozenset(mounts))
+        return DataLocations(self.instance.application, frozenset(databases), frozenset(mounts))
 
 
 def compose(
@@ -68,9 +68,9 @@ def compose(
     release: Release,
     files: Path,
     custom: Mapping[str, str],
-    reach: Reach | None = None,
+    reach: ServiceLocator | None = None,
     beside: Sequence[tuple[Application, Release]] = (),
-) -> Composed:
+) -> DeployConfiguration:
     """Compute the instance of a release in an environment.
 
     Args:
@@ -85,45 +85,49 @@ def compose(
     check_runtime(environment, project, application)
     if reach is None:
         _check_cores(environment, project)
-    inputs = _Given(environment, project, files, custom, reach, (application.name, *(item.name for item, _ in beside)))
+    inputs = _Inputs(environment, project, files, custom, reach, (application.name, *(item.name for item, _ in beside)))
     others = []
     for item, other_release in beside:
         check_runtime(environment, project, item, proxied=False)
-        others.append(_named(inputs, item, other_release, ()))
+        others.append(_named_instance(inputs, item, other_release, ()))
     accounts = [account for name in (application, *(item for item, _ in beside)) for account in _accounts(inputs, name)]
-    instance = _named(inputs, application, release, tuple(others))
+    instance = _named_instance(inputs, application, release, tuple(others))
     related = {item.service for app in (application, *(item for item, _ in beside)) for item in app.relationships}
     cores = {
         service: {name: core.packed(files) for name, core in service_cores.items()}
         for service, service_cores in project.cores.items()
         if service in related
     }
-    return Composed(instance, tuple(accounts), tuple(other_release for _, other_release in beside), cores)
+    return DeployConfiguration(instance, tuple(accounts), tuple(other_release for _, other_release in beside), cores)
 
 
 @dataclass(frozen=True, slots=True)
-class _Given:
+class _Inputs:
     """Inputs shared by all applications of a deploy. ``served`` lists their names, the default application first."""
 
     environment: Environment
     project: Project
     files: Path
     custom: Mapping[str, str]
-    reach: Reach | None
+    reach: ServiceLocator | None
     served: tuple[str, ...]
 
 
-def _named(given: _Given, application: Application, release: Release, beside: tuple[Instance, ...]) -> Instance:
+def _named_instance(
+    inputs: _Inputs, application: Application, release: Release, beside: tuple[Instance, ...]
+) -> Instance:
     """Build the instance and derive its name.
 
     Every deploy gets a new name, so that files generated by its hook cannot reach the active instance. A secondary
     application without per-instance mounts is named by its configuration alone, so an unchanged one keeps running.
     """
-    draft = _instance(given, application, release, f"{release.name}-{UNNAMED}", beside)
-    is_new = application.name == given.served[0] or any(contract.is_own(item.source) for item in draft.mounts)
+    draft = _instance(inputs, application, release, f"{release.name}-{NAME_PLACEHOLDER}", beside)
+    is_new = application.name == inputs.served[0] or any(
+        contract.is_instance_private(item.source) for item in draft.mounts
+    )
     configuration = [draft.to_dict(), time.time_ns() if is_new else 0]
     digest = hashlib.sha256(json.dumps(configuration, sort_keys=True).encode()).hexdigest()[:8]
-    return _instance(given, application, release, f"{release.name}-{digest}", beside)
+    return _instance(inputs, application, release, f"{release.name}-{digest}", beside)
 
 
 def _check_cores(environment: Environment, project: Project) -> None:
@@ -139,38 +143,38 @@ def _check_cores(environment: Environment, project: Project) -> None:
 
 
 def _instance(
-    given: _Given, application: Application, release: Release, name: str, beside: tuple[Instance, ...]
+    inputs: _Inputs, application: Application, release: Release, name: str, beside: tuple[Instance, ...]
 ) -> Instance:
-    environment, project, custom = given.environment, given.project, given.custom
-    locations = _places(environment, application, release, name)
+    environment, project, custom = inputs.environment, inputs.project, inputs.custom
+    locations = _locations(environment, application, release, name)
     # A branch environment has one machine, so files generated by its hook need no distribution.
-    shared_sources = {item.target: item.source for item in paths.mounts(application, locations)}
+    shared_sources = {item.target: item.source for item in paths.bind_mounts(application, locations)}
     mounted = application
-    if given.reach is None:
-        mounted = with_own_folders(application, given.files, custom, release.parts)
+    if inputs.reach is None:
+        mounted = with_release_mounts(application, inputs.files, custom, release.parts)
     app_root = application.root.strip("/")
-    ini = given.files / app_root / "php.ini"
-    addresses = sites.addresses(given.served)
-    is_first = application.name == given.served[0]
+    ini = inputs.files / app_root / "php.ini"
+    addresses = sites.addresses(inputs.served)
+    is_first = application.name == inputs.served[0]
     settings = project.own(application.name)
     logins = _logins(environment, project, application)
-    process_variables = variables.variables(
+    process_variables = variables.process_variables(
         project,
         application,
         environment=environment.branch,
         project_id=environment.name,
         tree=release.tree,
-        services=access.accesses(project, application, environment.terms, logins, given.reach, addresses),
+        services=access.resolve_relationships(project, application, environment.terms, logins, inputs.reach, addresses),
         domains=environment.domains,
         custom=custom,
-        entropy=password(_key(environment), "project", "entropy"),
+        entropy=derive_password(_application_key(environment), "project", "entropy"),
         smtp_host=smtp_host(environment.variables),
     )
     user = str(environment.variables["trivet_application"]["user"])
-    cached = given.reach is None and environment.terms[CACHE_ENABLED]
+    cached = inputs.reach is None and environment.terms[CACHE_ENABLED]
     php_settings = for_php(custom)
     protection = None
-    if runs_magento(application, given.files, release.parts):
+    if runs_magento(application, inputs.files, release.parts):
         protection = Protection(settings.public)
         php_settings = {**php_settings, **php.MAGENTO_INI}
         process_variables = cache.magento_variables(process_variables) if cached else process_variables
@@ -181,12 +185,12 @@ def _instance(
         user=user,
         archive_sha256=release.sha256,
         health_page=settings.health_page,
-        domain=environment.domain if is_first else _domain(given, application),
+        domain=environment.domain if is_first else _domain(inputs, application),
         nginx="\n".join(
             (
-                routes.redirects(project.routes, environment.domains),
+                routes.render_redirects(project.routes, environment.domains),
                 *stores.directives(settings.stores, project.routes),
-                nginx.server(mounted, locations, protection),
+                nginx.render_server(mounted, locations, protection),
             )
         ),
         mounts=tuple(
@@ -194,15 +198,15 @@ def _instance(
                 item.source,
                 item.target,
                 shared=item.source.startswith(f"{environment.terms[MOUNT]}/"),
-                begins_as=shared_sources.get(item.target, "") if contract.is_own(item.source) else "",
+                begins_as=shared_sources.get(item.target, "") if contract.is_instance_private(item.source) else "",
             )
-            for item in paths.mounts(mounted, locations)
+            for item in paths.bind_mounts(mounted, locations)
         ),
         files={
-            "php-fpm.conf": php.pool(
+            "php-fpm.conf": php.render_pool(
                 application, locations, user=user, master_file=MASTER_FILE, pool_file=POOL_FILE, spare=is_first
             ),
-            "php/99-application.ini": php.ini(
+            "php/99-application.ini": php.render_ini(
                 application,
                 ini.read_text(encoding="utf-8") if ini.is_file() else None,
                 php_settings,
@@ -215,8 +219,8 @@ def _instance(
                 # All applications share one cron schedule, so names must be unique across them.
                 name=item.name if is_first else f"{application.name}-{item.name}",
                 command=item.command,
-                times=cron.times(item.spec, f"{application.name}/{item.name}"),
-                any_day=cron.any_day(item.spec),
+                times=cron.expand(item.spec, f"{application.name}/{item.name}"),
+                any_day=cron.matches_either_day(item.spec),
                 timeout_seconds=item.timeout_seconds,
                 shutdown_seconds=item.shutdown_timeout_seconds,
                 timezone=application.timezone,
@@ -224,33 +228,37 @@ def _instance(
             for item in application.crons
         ),
         workers=application.workers,
-        sites=sites.sites(project.routes, given.served, name) if is_first else {},
+        sites=sites.render_sites(project.routes, inputs.served, name) if is_first else {},
         address=addresses[application.name],
         beside=beside,
         php=application.version,
         extensions=extensions_of(application),
-        disabled_extensions=tuple(map(canonical, application.disabled_extensions)),
+        disabled_extensions=tuple(map(normalize_extension, application.disabled_extensions)),
         hooks={hook: application.hooks[hook] for hook in contract.HOOKS if hook in application.hooks},
     )
     return (
-        replace(instance, nginx=cache.server(instance.nginx, name), sites=cache.sites(instance.sites))
+        replace(
+            instance,
+            nginx=cache.add_instance_header(instance.nginx, name),
+            sites=cache.exclude_tagged_pages(instance.sites),
+        )
         if cached
         else instance
     )
 
 
-def _domain(given: _Given, application: Application) -> str:
+def _domain(inputs: _Inputs, application: Application) -> str:
     """Return the first non-wildcard host routed to the application, or else the environment's domain."""
-    hosts = (item.host for item in routes.upstreams(given.project.routes) if item.application == application.name)
-    return next((host for host in hosts if "*" not in host), given.environment.domain)
+    hosts = (item.host for item in routes.upstreams(inputs.project.routes) if item.application == application.name)
+    return next((host for host in hosts if "*" not in host), inputs.environment.domain)
 
 
-def _places(environment: Environment, application: Application, release: Release, name: str) -> Places:
+def _locations(environment: Environment, application: Application, release: Release, name: str) -> ReleasePaths:
     shared = Path(environment.terms[MOUNT])
     local = contract.LOCAL.default / application.name
     # The application named in the inventory uses the volume's root. Others use a subdirectory.
     main = environment.application is not None and environment.application.name == application.name
-    return Places(
+    return ReleasePaths(
         release=str(contract.RELEASES.default / release.name / "app"),
         shared=str(shared if main else shared / application.name),
         local=str(local),
@@ -258,11 +266,11 @@ def _places(environment: Environment, application: Application, release: Release
         socket=str(contract.SOCKETS.default / f"{name}.sock"),
         home=contract.HOME,
         generated=str(contract.GENERATED.default / name),
-        settings=str(shared / contract.OWN / name),
+        settings=str(shared / contract.PRIVATE_MOUNTS / name),
     )
 
 
-def _key(environment: Environment) -> str:
+def _application_key(environment: Environment) -> str:
     key = (environment.variables.get("trivet_secrets") or {}).get("application_key")
     if not key:
         raise InputError(
@@ -272,7 +280,7 @@ def _key(environment: Environment) -> str:
     return str(key)
 
 
-REDIS = ("redis", "redis-persistent", "valkey", "valkey-persistent")
+REDIS_TYPES = ("redis", "redis-persistent", "valkey", "valkey-persistent")
 
 
 def _logins(environment: Environment, project: Project, application: Application) -> dict[tuple[str, str], Login]:
@@ -285,7 +293,7 @@ def _logins(environment: Environment, project: Project, application: Application
         if service is not None and service.type in DATABASES:
             account = _account(environment, application, service, item.endpoint)
             logins[item.service, item.endpoint] = Login(account.user, account.password)
-        elif service is not None and service.type in REDIS:
+        elif service is not None and service.type in REDIS_TYPES:
             logins[item.service, item.endpoint] = Login(password=secrets["redis_password"])
         elif service is not None and service.type == "rabbitmq":
             login = Login(environment.terms[rabbitmq.USER], secrets["rabbitmq_password"])
@@ -293,15 +301,15 @@ def _logins(environment: Environment, project: Project, application: Application
     return logins
 
 
-def _accounts(given: _Given, application: Application) -> tuple[Account, ...]:
+def _accounts(inputs: _Inputs, application: Application) -> tuple[Account, ...]:
     """Return one account for each database endpoint that the application uses."""
-    services = {service.id: service for service in given.project.services}
+    services = {service.id: service for service in inputs.project.services}
     accounts: dict[str, Account] = {}
     for relationship in application.relationships:
         service = services.get(relationship.service)
         if service is None or service.type not in DATABASES:
             continue
-        account = _account(given.environment, application, service, relationship.endpoint)
+        account = _account(inputs.environment, application, service, relationship.endpoint)
         accounts[account.user] = account
     return tuple(accounts.values())
 
@@ -309,7 +317,7 @@ def _accounts(given: _Given, application: Application) -> tuple[Account, ...]:
 def _account(environment: Environment, application: Application, service: Service, endpoint: str) -> Account:
     rights = {
         database_name(application.name, service.id, schema): right
-        for schema, right in rights_of(service, endpoint).items()
+        for schema, right in endpoint_privileges(service, endpoint).items()
     }
     user = user_name(application.name, service.id, endpoint)
-    return Account(user, password(_key(environment), application.name, service.id, endpoint), rights)
+    return Account(user, derive_password(_application_key(environment), application.name, service.id, endpoint), rights)

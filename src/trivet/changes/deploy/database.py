@@ -18,9 +18,9 @@ PRIVILEGES: Mapping[str, str] = {
     "admin": "ALL PRIVILEGES",
 }
 """The grants for each value of an endpoint's ``privileges`` (Adobe's guide, services/mysql.md)."""
-LONGEST_USER = 80
-WRITING = frozenset({"INSERT", "UPDATE", "DELETE"})
-ADMINISTRATION = frozenset(
+MAX_USER_LENGTH = 80
+WRITE_PRIVILEGES = frozenset({"INSERT", "UPDATE", "DELETE"})
+ADMIN_PRIVILEGES = frozenset(
     {
         *("CREATE", "DROP", "REFERENCES", "INDEX", "ALTER", "CREATE TEMPORARY TABLES", "LOCK TABLES", "EXECUTE"),
         *("CREATE VIEW", "SHOW VIEW", "CREATE ROUTINE", "ALTER ROUTINE", "EVENT", "TRIGGER", "DELETE HISTORY"),
@@ -39,10 +39,10 @@ class Account:
 
 
 def user_name(application: str, service: str, endpoint: str) -> str:
-    return re.sub(r"[^a-z0-9_]", "_", f"app_{application}_{service}_{endpoint}".lower())[:LONGEST_USER]
+    return re.sub(r"[^a-z0-9_]", "_", f"app_{application}_{service}_{endpoint}".lower())[:MAX_USER_LENGTH]
 
 
-def password(key: str, *names: str) -> str:
+def derive_password(key: str, *names: str) -> str:
     """Derive a password from the secret ``application_key``, so that it need not be stored."""
     digest = hmac.new(key.encode(), "/".join(names).encode(), hashlib.sha256).digest()
     return base64.urlsafe_b64encode(digest).decode().rstrip("=")
@@ -78,7 +78,7 @@ def _account_script(account: Account) -> str:
                 f"NOT EXISTS ({known})",
                 f"CREATE USER IF NOT EXISTS {grantee} IDENTIFIED BY {literal(account.password)}",
             ),
-            *(_right(grantee, name, right) for name, right in sorted(account.rights.items())),
+            *(_grant_script(grantee, name, right) for name, right in sorted(account.rights.items())),
             _only_if(
                 f"NOT EXISTS ({known} AND {secret})", f"ALTER USER {grantee} IDENTIFIED BY {literal(account.password)}"
             ),
@@ -91,18 +91,18 @@ END//""",
     )
 
 
-def _right(who: str, database: str, right: str) -> str:
+def _grant_script(grantee: str, database: str, right: str) -> str:
     """Return SQL that grants an access level and then revokes any excess, unless the privileges already match."""
-    excess = ADMINISTRATION | (WRITING if right == "ro" else frozenset())
-    statements = [f"GRANT {PRIVILEGES[right]} ON {identifier(database)}.* TO {who}"]
+    excess = ADMIN_PRIVILEGES | (WRITE_PRIVILEGES if right == "ro" else frozenset())
+    statements = [f"GRANT {PRIVILEGES[right]} ON {identifier(database)}.* TO {grantee}"]
     if right == "admin":
-        wanted = ADMINISTRATION | WRITING | {"SELECT"}
+        wanted = ADMIN_PRIVILEGES | WRITE_PRIVILEGES | {"SELECT"}
     else:
-        wanted = (WRITING | {"SELECT"}) - excess
-        statements.append(f"REVOKE {', '.join(sorted(excess))} ON {identifier(database)}.* FROM {who}")
+        wanted = (WRITE_PRIVILEGES | {"SELECT"}) - excess
+        statements.append(f"REVOKE {', '.join(sorted(excess))} ON {identifier(database)}.* FROM {grantee}")
     count_query = (
         "SELECT COUNT(*) FROM information_schema.SCHEMA_PRIVILEGES"
-        f" WHERE GRANTEE = {literal(who)} AND TABLE_SCHEMA = {literal(database)}"
+        f" WHERE GRANTEE = {literal(grantee)} AND TABLE_SCHEMA = {literal(database)}"
     )
     wanted_list = ", ".join(literal(item) for item in sorted(wanted))
     differs = (

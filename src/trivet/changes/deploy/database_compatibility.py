@@ -8,14 +8,14 @@ import tempfile
 from contextlib import suppress
 from pathlib import Path
 
-from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.database import SERIES
+from trivet.node.specs.service_spec import SettingValues
 from trivet.release.build import Release
-from trivet.release.runtime.magento import FILES, check_built
+from trivet.release.runtime.magento import FILES, check_database_support
 
 ROOT = "app"
 """The application's directory in a release archive."""
-SECONDS = 300.0
+EXTRACT_TIMEOUT_SECONDS = 300.0
 
 
 def check_database(release: Release, terms: SettingValues, where: str) -> None:
@@ -39,7 +39,7 @@ def check_database(release: Release, terms: SettingValues, where: str) -> None:
         links = ["--no-recursion", "--anchored", "--wildcards", "--no-wildcards-match-slash", f"{ROOT}/vendor/*/*"]
         files = ["--wildcards-match-slash", *(f"{ROOT}/{pattern}" for pattern in FILES)]
         # tar fails if a pattern matches nothing, which is normal for applications other than Magento.
-        subprocess.run([*argv, *links, *files], capture_output=True, check=False, timeout=SECONDS)
-        check_built(Path(directory) / ROOT, terms, where)
+        subprocess.run([*argv, *links, *files], capture_output=True, check=False, timeout=EXTRACT_TIMEOUT_SECONDS)
+        check_database_support(Path(directory) / ROOT, terms, where)
     with suppress(OSError):
         marker.touch()

@@ -8,17 +8,17 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
 
-from trivet.changes.deploy.compose import Composed, compose
-from trivet.changes.deploy.disk_space import no_room
+from trivet.changes.deploy.compose import DeployConfiguration, compose
+from trivet.changes.deploy.disk_space import disk_space_refusals
 from trivet.changes.deploy.plan import (
     ROLLBACK,
     DeployPlan,
 )
-from trivet.changes.deploy.planner import Planner, recorded
+from trivet.changes.deploy.planner import Planner, active_instance
 from trivet.changes.deploy.run import DeployContext, DeployReport
 from trivet.changes.deploy.runner import DeployRunner
 from trivet.changes.deploy.source import CheckedProject, Source
-from trivet.changes.rollout.rotations import refuse
+from trivet.changes.rollout.rotations import raise_if_refused
 from trivet.changes.run.base import Operation
 from trivet.changes.run.journal import Journal
 from trivet.changes.run.lease import lease_holder
@@ -26,7 +26,7 @@ from trivet.errors import InputError
 from trivet.machines.remote import Nodes
 from trivet.release.build import Release
 
-ASKED = ("journal", "lease", "proxy", "release")
+AGENT_COMMANDS = ("journal", "lease", "proxy", "release")
 """Agent commands that are preloaded, so that held requests do not wait for them to load."""
 
 
@@ -35,15 +35,15 @@ class Deploys(Operation):
 
     def holder(self) -> str | None:
         """Describe the lease holder, or return None if the lease is free."""
-        with self._opened() as nodes:
+        with self._connected() as nodes:
             # Open the connections in parallel.
             nodes.run_on(self._environment.nodes, ["true"], timeout=15)
             return lease_holder(nodes)
 
     def serving(self) -> str:
         """Return the name of the active release. Raise InputError if there is none."""
-        with self._opened() as nodes:
-            current = recorded(self._planner(nodes).listed())
+        with self._connected() as nodes:
+            current = active_instance(self._planner(nodes).listed())
         if current is None:
             raise InputError(
                 f"{self._environment.name} has no active release yet", f"trivet deploy {self._environment.label} DIR"
@@ -52,19 +52,19 @@ class Deploys(Operation):
 
     def listed(self) -> dict[str, dict[str, Any]]:
         """Return the output of ``trivet-agent release list`` for each reachable node."""
-        with self._opened() as nodes:
+        with self._connected() as nodes:
             return self._planner(nodes).listed()
 
     def check(self) -> None:
         """Raise InputError if the state of the nodes does not allow a deploy. Called before building."""
-        with self._opened() as nodes:
+        with self._connected() as nodes:
             refusals = self._planner(nodes).refusals()
         if refusals:
             raise InputError("; ".join(item.reason for item in refusals), refusals[0].next_command)
 
     def composed(
         self, opened: CheckedProject, release: Release, custom: Mapping[str, str], beside: Sequence[Release] = ()
-    ) -> Composed:
+    ) -> DeployConfiguration:
         """Compute the release's configuration in this environment.
 
         Args:
@@ -82,28 +82,28 @@ class Deploys(Operation):
         )
 
     def plan(
-        self, opened: CheckedProject, release: Release, composed: Composed, *, leave_data: bool = False
+        self, opened: CheckedProject, release: Release, composed: DeployConfiguration, *, leave_data: bool = False
     ) -> DeployPlan:
         """Return the plan of a deploy, including any failed preconditions. Changes nothing.
 
         Args:
             leave_data: allow a release that no longer uses some of the active release's data.
         """
-        with self._opened() as nodes:
+        with self._connected() as nodes:
             return self._planner(nodes).forward(opened, release, composed, leave_data=leave_data)
 
-    def apply(self, plan: DeployPlan, composed: Composed, release: Release) -> DeployReport:
+    def apply(self, plan: DeployPlan, composed: DeployConfiguration, release: Release) -> DeployReport:
         """Run a deploy. If it fails or is stopped before the *record* step, it is undone."""
-        refuse(plan)
-        with self._attended() as nodes, self._runner(nodes).lease(plan.purpose, patience=False) as lease:
+        raise_if_refused(plan)
+        with self._with_sessions() as nodes, self._runner(nodes).lease(plan.purpose, take_over=False) as lease:
             # Another change may have run between planning and acquiring the lease.
             node_releases = self._planner(nodes).listed()
             refusals = (
                 *self._planner(nodes).refusals(),
-                *no_room((release, *composed.beside), node_releases, plan.nodes),
+                *disk_space_refusals((release, *composed.beside), node_releases, plan.nodes),
             )
-            plan = replace(plan, before=recorded(node_releases), refusals=refusals)
-            refuse(plan)
+            plan = replace(plan, before=active_instance(node_releases), refusals=refusals)
+            raise_if_refused(plan)
             return self._runner(nodes).begin(lease, plan, DeployContext(composed, release))
 
     def rollback(self, instance: str = "") -> DeployReport:
@@ -111,35 +111,35 @@ class Deploys(Operation):
 
         If a deploy was interrupted, that deploy is reverted instead.
         """
-        with self._attended() as nodes, self._runner(nodes).lease(ROLLBACK, patience=True) as lease:
+        with self._with_sessions() as nodes, self._runner(nodes).lease(ROLLBACK, take_over=True) as lease:
             interrupted = self._runner(nodes).open_journal()
             if interrupted is not None:
-                return self._runner(nodes).take_back(lease, interrupted)
+                return self._runner(nodes).revert(lease, interrupted)
             plan = self._planner(nodes).back(instance)
             return self._runner(nodes).begin(lease, plan, DeployContext())
 
     def resume(self) -> DeployReport:
         """Resume the interrupted deploy from where its journal ends."""
-        with self._attended() as nodes, self._runner(nodes).lease("deploy, resumed", patience=True) as lease:
-            return self._runner(nodes).resume(lease, self._broken_off(nodes))
+        with self._with_sessions() as nodes, self._runner(nodes).lease("deploy, resumed", take_over=True) as lease:
+            return self._runner(nodes).resume(lease, self._interrupted_journal(nodes))
 
     def check_open(self) -> None:
         """Raise InputError if there is no interrupted deploy."""
-        with self._opened() as nodes:
-            self._broken_off(nodes)
+        with self._connected() as nodes:
+            self._interrupted_journal(nodes)
 
     @contextmanager
-    def _attended(self) -> Iterator[Nodes]:
+    def _with_sessions(self) -> Iterator[Nodes]:
         """Open an agent session on each reachable node, since a deploy sends each about sixty commands."""
-        with self._opened() as nodes:
+        with self._connected() as nodes:
             machines = self._environment.machines
             results = nodes.run_on(machines, ["true"], timeout=15)
             with nodes.sessions(
-                [node for node, result in zip(machines, results, strict=True) if result.reached], *ASKED
+                [node for node, result in zip(machines, results, strict=True) if result.reached], *AGENT_COMMANDS
             ):
                 yield nodes
 
-    def _broken_off(self, nodes: Nodes) -> Journal:
+    def _interrupted_journal(self, nodes: Nodes) -> Journal:
         journal = self._runner(nodes).open_journal()
         if journal is None:
             raise InputError(

@@ -14,8 +14,8 @@ BLOCK_BYTES = 4096
 MIB = 2**20
 
 
-def no_room(
-    coming: Sequence[Release], listed: Mapping[str, Mapping[str, Any]], nodes: Collection[str]
+def disk_space_refusals(
+    releases: Sequence[Release], node_releases: Mapping[str, Mapping[str, Any]], nodes: Collection[str]
 ) -> tuple[Refusal, ...]:
     """Return a refusal for each disk that lacks the space or inodes for the releases.
 
@@ -23,34 +23,37 @@ def no_room(
         node_releases: output of ``trivet-agent release list`` by node. Older agents omit ``room``.
     """
     return tuple(
-        refusal for name in nodes if "room" in listed.get(name, {}) for refusal in _of_node(name, coming, listed[name])
+        refusal
+        for name in nodes
+        if "room" in node_releases.get(name, {})
+        for refusal in _node_refusals(name, releases, node_releases[name])
     )
 
 
-def _of_node(name: str, coming: Sequence[Release], has: Mapping[str, Any]) -> Iterator[Refusal]:
-    archive_bytes = sum(release.size_bytes for release in coming if release.name not in has["archives"])
-    unpacked = [release.manifest for release in coming if release.name not in has["releases"]]
+def _node_refusals(name: str, releases: Sequence[Release], listing: Mapping[str, Any]) -> Iterator[Refusal]:
+    archive_bytes = sum(release.size_bytes for release in releases if release.name not in listing["archives"])
+    unpacked = [release.manifest for release in releases if release.name not in listing["releases"]]
     files = sum(int(manifest.get("files", 0)) for manifest in unpacked)
     # The shared volume may store its copy of the archive on the same disk.
     code_bytes = sum(int(manifest.get("bytes", 0)) for manifest in unpacked) + files * BLOCK_BYTES + archive_bytes
     for available, needed, inodes in (
-        (has["room"]["code"], code_bytes, files),
-        (has["room"]["volume"], archive_bytes, 0),
+        (listing["room"]["code"], code_bytes, files),
+        (listing["room"]["volume"], archive_bytes, 0),
     ):
         path = available["path"]
         if needed > available["bytes"]:
             yield Refusal(
                 f"{name}: not enough disk space: {path} has {available['bytes'] // MIB} MiB available, but "
-                f"{_names(coming)} needs {-(-needed // MIB)} MiB",
+                f"{_names(releases)} needs {-(-needed // MIB)} MiB",
                 f"du -xh -d2 {path}, on {name}; then remove what is not needed",
             )
         elif available["inodes"] is not None and inodes > available["inodes"]:
             yield Refusal(
                 f"{name}: not enough inodes: {path} has {available['inodes']} available, but "
-                f"{_names(coming)} needs {inodes}",
+                f"{_names(releases)} needs {inodes}",
                 f"du -x --inodes -d2 {path}, on {name}; then remove what is not needed",
             )
 
 
-def _names(coming: Sequence[Release]) -> str:
-    return " with ".join(release.name for release in coming)
+def _names(releases: Sequence[Release]) -> str:
+    return " with ".join(release.name for release in releases)

@@ -5,34 +5,34 @@ from __future__ import annotations
 
 import os
 
-from trivet.changes.deploy.source import PROJECT, Say, Source, beside_of, release_store
+from trivet.changes.deploy.source import PROJECT_DIRECTORY, LogFunction, Source, companion_releases, release_store
 from trivet.errors import InputError, RemoteError
-from trivet.machines.app_access.streams import output_of, unpacked
+from trivet.machines.app_access.streams import extract_archive, stream_output
 from trivet.machines.remote import node_command
 from trivet.model import Environment, Node
 from trivet.paths import RELEASES_DIRECTORY
 
 
-def built_source(environment: Environment, name: str, say: Say) -> Source:
+def built_source(environment: Environment, name: str, log: LogFunction) -> Source:
     """Return a built release as a source. It and the releases deployed with it are fetched if they are not local."""
     # The name becomes a path on both machines.
     if environment.grid is not None and "/" not in name and not name.startswith("."):
-        _fetch(environment.grid, name, say)
-        for other in beside_of(release_store().directory / name / PROJECT):
-            _fetch(environment.grid, other, say)
+        _fetch(environment.grid, name, log)
+        for other in companion_releases(release_store().directory / name / PROJECT_DIRECTORY):
+            _fetch(environment.grid, other, log)
     return Source.built(name)
 
 
-def _fetch(grid: Node, name: str, say: Say) -> None:
+def _fetch(grid: Node, name: str, log: LogFunction) -> None:
     store = release_store()
     if store.has(name):
         return
-    say(f"Fetching {name} from {grid.name}")
+    log(f"Fetching {name} from {grid.name}")
     argv = ["tar", "--create", "--directory", str(RELEASES_DIRECTORY / name), "."]
     with store.staged(f"{name}-{os.getpid()}") as directory:
         try:
-            with output_of(node_command(grid, argv, terminal=False), grid.name) as stream:
-                unpacked(stream, directory, lambda _file: None)
+            with stream_output(node_command(grid, argv, terminal=False), grid.name) as stream:
+                extract_archive(stream, directory, lambda _file: None)
         except RemoteError as error:
             raise InputError(
                 f"release {name} is not in {store.directory} and could not be fetched from {error.message}",

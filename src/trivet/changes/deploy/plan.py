@@ -64,7 +64,7 @@ ROLLBACK_STEPS = (
     *(DeployStep.RUNTIME, DeployStep.PREPARE, DeployStep.REST, DeployStep.TAKE, DeployStep.WARM, DeployStep.RECORD),
     *(DeployStep.SWITCH, DeployStep.WORK, DeployStep.RETIRE, DeployStep.VERDICT),
 )
-UNDONE_UNTIL = DeployStep.RECORD
+POINT_OF_NO_RETURN = DeployStep.RECORD
 """From this step on, a failure is no longer undone automatically."""
 
 
@@ -208,7 +208,7 @@ class DeployProgress:
 
 
 @dataclass(frozen=True, slots=True)
-class Data:
+class DataLocations:
     """The locations of an application's data: database names, and the source paths of its shared mounts."""
 
     application: str
@@ -216,21 +216,19 @@ class Data:
     mounts: frozenset[str]
 
 
-def left_behind(label: str, serving: Data, coming: Data) -> tuple[Refusal, ...]:
+def orphaned_data_refusals(label: str, active: DataLocations, new: DataLocations) -> tuple[Refusal, ...]:
     """Refuse a release that would not find the active release's data.
 
     Data locations derive from the names of applications, services and mounts, so a rename would orphan the data.
     """
     orphaned = [
-        *(f"database {name}" for name in sorted(serving.databases - coming.databases)),
-        *(f"directory {path}" for path in sorted(serving.mounts - coming.mounts)),
+        *(f"database {name}" for name in sorted(active.databases - new.databases)),
+        *(f"directory {path}" for path in sorted(active.mounts - new.mounts)),
     ]
     if not orphaned:
         return ()
-    renamed = serving.application != coming.application
-    cause = (
-        f"application {serving.application} was renamed to {coming.application}" if renamed else "names have changed"
-    )
+    renamed = active.application != new.application
+    cause = f"application {active.application} was renamed to {new.application}" if renamed else "names have changed"
     return (
         Refusal(
             f"{cause}: the new release would no longer use the active release's data: {', '.join(orphaned)}",
@@ -239,7 +237,7 @@ def left_behind(label: str, serving: Data, coming: Data) -> tuple[Refusal, ...]:
     )
 
 
-def other_change(label: str, journals: Iterable[Mapping[str, Any]]) -> tuple[Refusal, ...]:
+def unfinished_change_refusals(label: str, journals: Iterable[Mapping[str, Any]]) -> tuple[Refusal, ...]:
     """Return a refusal for each unfinished change among the journal summaries."""
     return tuple(
         Refusal(
@@ -251,9 +249,9 @@ def other_change(label: str, journals: Iterable[Mapping[str, Any]]) -> tuple[Ref
     )
 
 
-def earlier_agents(label: str, listed: Mapping[str, Mapping[str, Any]]) -> tuple[Refusal, ...]:
+def outdated_agent_refusals(label: str, node_releases: Mapping[str, Mapping[str, Any]]) -> tuple[Refusal, ...]:
     """Refuse if a node's ``release list`` shows that its agent is too old to support every step."""
-    outdated = [name for name, listing in listed.items() if listing.get("steps", 1) < STEPS]
+    outdated = [name for name, listing in node_releases.items() if listing.get("steps", 1) < STEPS]
     if not outdated:
         return ()
     return (Refusal(f"{', '.join(outdated)}: the agent is from an older Trivet version", f"trivet converge {label}"),)

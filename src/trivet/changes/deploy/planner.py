@@ -7,30 +7,30 @@ from collections.abc import Mapping
 from typing import Any
 
 from trivet.changes.deploy.apm_extensions import missing_keys
-from trivet.changes.deploy.compose import Composed
-from trivet.changes.deploy.disk_space import no_room
+from trivet.changes.deploy.compose import DeployConfiguration
+from trivet.changes.deploy.disk_space import disk_space_refusals
 from trivet.changes.deploy.plan import (
     DEPLOY,
     ROLLBACK,
-    Data,
+    DataLocations,
     DeployPlan,
-    earlier_agents,
-    left_behind,
-    other_change,
+    orphaned_data_refusals,
+    outdated_agent_refusals,
+    unfinished_change_refusals,
 )
 from trivet.changes.deploy.source import CheckedProject
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.run.copies import NodeJournals
-from trivet.changes.run.journal import changes
+from trivet.changes.run.journal import list_changes
 from trivet.errors import ChangeHalted, InputError
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
-from trivet.node.specs.application import is_own
+from trivet.node.specs.application import is_instance_private
 from trivet.release.build import Release
 
 
-def recorded(listed: Mapping[str, Mapping[str, Any]]) -> str | None:
-    return next((item["recorded"] for item in listed.values() if item.get("recorded")), None)
+def active_instance(node_releases: Mapping[str, Mapping[str, Any]]) -> str | None:
+    return next((item["recorded"] for item in node_releases.values() if item.get("recorded")), None)
 
 
 class Planner:
@@ -41,16 +41,20 @@ class Planner:
         """Return the releases and instances of each reachable node."""
         node_releases = {}
         argv = ("release", "list")
-        for result in self._nodes.at_once(lambda node: self._nodes.asked(node, argv), self._environment.machines):
+        for result in self._nodes.in_parallel(
+            lambda node: self._nodes.run_agent(node, argv), self._environment.machines
+        ):
             if result.reached:
-                node_releases[result.node] = self._nodes.answer(result, argv)
+                node_releases[result.node] = self._nodes.parse_response(result, argv)
         if not node_releases:
             raise ChangeHalted(f"no node of {self._environment.name} is reachable")
         return node_releases
 
     def refusals(self) -> tuple[Refusal, ...]:
         """Return the failed preconditions that block any deploy."""
-        refusals = list(other_change(self._environment.label, changes(NodeJournals(self._nodes).summaries())))
+        refusals = list(
+            unfinished_change_refusals(self._environment.label, list_changes(NodeJournals(self._nodes).summaries()))
+        )
         reachable = [
             result for result in self._nodes.run_on(self._environment.nodes, ["true"], timeout=15) if result.reached
         ]
@@ -63,7 +67,9 @@ class Planner:
             )
         return tuple(refusals)
 
-    def forward(self, opened: CheckedProject, release: Release, composed: Composed, *, leave_data: bool) -> DeployPlan:
+    def forward(
+        self, opened: CheckedProject, release: Release, composed: DeployConfiguration, *, leave_data: bool
+    ) -> DeployPlan:
         """Return the plan of a deploy."""
         node_releases = self.listed()
         serving = tuple(node.name for node in self._environment.machines if node.in_service)
@@ -74,7 +80,7 @@ class Planner:
             application=release.application,
             release=release.name,
             instance=composed.instance.name,
-            before=recorded(node_releases),
+            before=active_instance(node_releases),
             nodes=serving,
             hook_node=self._hook_node(node_releases).name,
             hold=opened.project.own(opened.application.name).hold,
@@ -86,9 +92,9 @@ class Planner:
             },
             refusals=(
                 *self.refusals(),
-                *earlier_agents(self._environment.label, node_releases),
-                *no_room((release, *composed.beside), node_releases, serving),
-                *(() if leave_data else self._left_behind(node_releases, composed)),
+                *outdated_agent_refusals(self._environment.label, node_releases),
+                *disk_space_refusals((release, *composed.beside), node_releases, serving),
+                *(() if leave_data else self._orphaned_data_refusals(node_releases, composed)),
             ),
             warnings=(
                 *(
@@ -100,32 +106,34 @@ class Planner:
             ),
         )
 
-    def _left_behind(self, listed: Mapping[str, Mapping[str, Any]], composed: Composed) -> tuple[Refusal, ...]:
-        current = recorded(listed)
-        node_name = next((name for name, item in listed.items() if current and item["current"] == current), None)
+    def _orphaned_data_refusals(
+        self, node_releases: Mapping[str, Mapping[str, Any]], composed: DeployConfiguration
+    ) -> tuple[Refusal, ...]:
+        current = active_instance(node_releases)
+        node_name = next((name for name, item in node_releases.items() if current and item["current"] == current), None)
         if node_name is None:
             return ()
         description = self._nodes.agent(self._environment.node(node_name), "application", "describe")
         databases = (item["path"] for item in description["relationships"].values() if item["scheme"] == "mysql")
         # Per-instance mounts cannot be orphaned: a new one starts as a copy of the old directory.
-        per_instance = {item.target for item in composed.instance.mounts if is_own(item.source)}
+        per_instance = {item.target for item in composed.instance.mounts if is_instance_private(item.source)}
         mounts = (
             item["source"] for item in description["mounts"] if item["shared"] and item["path"] not in per_instance
         )
-        active_data = Data(description["application"], frozenset(databases), frozenset(mounts))
-        return left_behind(self._environment.label, active_data, composed.data)
+        active_data = DataLocations(description["application"], frozenset(databases), frozenset(mounts))
+        return orphaned_data_refusals(self._environment.label, active_data, composed.data)
 
-    def _hook_node(self, listed: Mapping[str, Any]) -> Node:
-        return next(node for node in self._environment.nodes if node.name in listed)
+    def _hook_node(self, node_releases: Mapping[str, Any]) -> Node:
+        return next(node for node in self._environment.nodes if node.name in node_releases)
 
     def back(self, instance: str) -> DeployPlan:
         """Return the plan of a rollback to the named instance, or by default to the previous one."""
         node_releases = self.listed()
-        if outdated := earlier_agents(self._environment.label, node_releases):
+        if outdated := outdated_agent_refusals(self._environment.label, node_releases):
             raise InputError(outdated[0].reason, outdated[0].next_command)
-        current = recorded(node_releases)
+        current = active_instance(node_releases)
         known = sorted({name for item in node_releases.values() for name in item["instances"]} - {current})
-        target = instance or self._previous(current, known)
+        target = instance or self._previous_instance(current, known)
         if target not in known:
             raise InputError(
                 f"{self._environment.name} has no instance {target}; available: {', '.join(known) or 'none'}",
@@ -145,9 +153,9 @@ class Planner:
             hold="never",
         )
 
-    def _previous(self, current: str | None, known: list[str]) -> str:
+    def _previous_instance(self, current: str | None, known: list[str]) -> str:
         """Return the previous instance, according to the journal of the last deploy."""
-        for item in changes(NodeJournals(self._nodes).summaries()):
+        for item in list_changes(NodeJournals(self._nodes).summaries()):
             change = item["change"]
             if change.get("kind") in (DEPLOY, ROLLBACK) and change.get("instance") == current:
                 before = change.get("before")

@@ -29,9 +29,9 @@ from trivet.release.project.shop.repository import missing_extensions
 from trivet.release.project.shop.versions import ALLOW_UNLISTED
 from trivet.release.project.target import Target
 from trivet.release.project.variables import ENVIRONMENT, for_builds
-from trivet.release.runtime.magento import allows_unlisted, databases_before_build, refusal
+from trivet.release.runtime.magento import allows_unlisted, database_error, databases_before_build
 
-SERVED = "php"
+SUPPORTED_RUNTIME = "php"
 """The only runtime that the nodes support."""
 ActivePhp = Callable[[], str | None]
 
@@ -78,7 +78,7 @@ def require(
     project: Project,
     environment: Environment,
     directory: Path,
-    say: Callable[[str], None],
+    log: Callable[[str], None],
     *,
     is_built: bool = False,
     active_php: ActivePhp = lambda: None,
@@ -92,7 +92,7 @@ def require(
     target = Target(active_php=active_php, is_built=is_built)
     report = _Comparison(environment, project, directory, target, build_variables).report()
     for finding in report.warnings:
-        say(f"W: {finding.text}")
+        log(f"W: {finding.text}")
     if report.errors:
         raise InputError("\n".join(finding.text for finding in sorted(set(report.errors))))
 
@@ -113,9 +113,9 @@ def main_application(environment: Environment, project: Project, name: str = "")
 def _active_php(environment: Environment) -> str | None:
     argv = ("release", "list")
     with Nodes(environment) as nodes:
-        for result in nodes.at_once(lambda node: nodes.asked(node, argv), environment.nodes):
+        for result in nodes.in_parallel(lambda node: nodes.run_agent(node, argv), environment.nodes):
             # Before the first converge a node has no agent.
-            if result.reached and result.code == 0 and (listing := nodes.answer(result, argv)).get("current"):
+            if result.reached and result.code == 0 and (listing := nodes.parse_response(result, argv)).get("current"):
                 return str(listing.get("php") or environment.terms[web.PHP_VERSION])
     return None
 
@@ -135,7 +135,7 @@ class _Comparison:
         except InputError as problem:
             self._add_error(report, problem)
             return report
-        others = [item for item in self.project.applications if item is not main and item.runtime == SERVED]
+        others = [item for item in self.project.applications if item is not main and item.runtime == SUPPORTED_RUNTIME]
         others = [item for item in others if not only or item.name in built]
         for application in (main, *others):
             for error in runtime_problems(self.environment, self.project, application, proxied=application is main):
@@ -159,7 +159,7 @@ class _Comparison:
     def _build_problems(self, application: Application, packages: Packages) -> Iterator[InputError]:
         if not uses_composer(application):
             return
-        lock = _lock_of(application, packages)
+        lock = _lock_file(application, packages)
         ignores = "ignore-platform-req" in application.hooks.get("build", "")
         if not ignores and not packages.fakes_php and (conflict := packages.conflict(application.version)):
             yield InputError(
@@ -193,9 +193,9 @@ class _Comparison:
         return hosts_with_credentials(auth) if isinstance(auth, dict) else None
 
     def _check_database(self, application: Application, packages: Packages, report: Report) -> None:
-        series, lock = self.environment.terms[database.SERIES], _lock_of(application, packages)
+        series, lock = self.environment.terms[database.SERIES], _lock_file(application, packages)
         accepted = databases_before_build(self.directory / application.root.strip("/"), packages.supported.mariadb)
-        error = refusal(accepted, series, self.environment.name, packages.supported.mariadb)
+        error = database_error(accepted, series, self.environment.name, packages.supported.mariadb)
         unsupported = f"{packages.label} does not support MariaDB {series}"
         if error is None:
             if packages.supported.mariadb and series not in packages.supported.mariadb:
@@ -214,7 +214,7 @@ class _Comparison:
         major = terms[search.VERSION].partition(".")[0]
         if terms[search.ENGINE] == "opensearch" and supported and major not in supported:
             report.warning(
-                _lock_of(application, packages),
+                _lock_file(application, packages),
                 0,
                 "",
                 f"{packages.label} supports OpenSearch {' and '.join(supported)}, but {self.environment.name} has"
@@ -225,17 +225,19 @@ class _Comparison:
         """Compute the configuration with placeholder releases and secrets, to find any remaining errors."""
         secrets = dict.fromkeys(("application_key", "redis_password", "rabbitmq_password"), "unused")
         environment = replace(self.environment, variables={**self.environment.variables, "trivet_secrets": secrets})
-        beside = [(item, self._stand_in(item)) for item in others]
+        beside = [(item, self._placeholder_release(item)) for item in others]
         try:
             custom = variables_of(self.environment)
-            compose(environment, self.project, main, self._stand_in(main), self.directory, custom, beside=beside)
+            compose(
+                environment, self.project, main, self._placeholder_release(main), self.directory, custom, beside=beside
+            )
         except InputError as error:
             self._add_error(report, error)
 
-    def _stand_in(self, application: Application) -> Release:
+    def _placeholder_release(self, application: Application) -> Release:
         nowhere = Path("/nonexistent")
         return Release(f"{application.name}-{'0' * 12}", application.name, "0" * 40, None, nowhere, {}, nowhere, "", 0)
 
 
-def _lock_of(application: Application, packages: Packages) -> str:
+def _lock_file(application: Application, packages: Packages) -> str:
     return f"{application.root.strip('/')}/{LOCK if packages.has_lock else 'composer.json'}".lstrip("/")

@@ -9,15 +9,15 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from trivet.changes.deploy.compose import Composed
+from trivet.changes.deploy.compose import DeployConfiguration
+from trivet.changes.deploy.hold_decision import Decision, describe_expected_hold
 from trivet.changes.deploy.plan import (
+    POINT_OF_NO_RETURN,
     ROLLBACK,
-    UNDONE_UNTIL,
     DeployPlan,
     DeployStep,
 )
-from trivet.changes.deploy.steps import DeploySteps, still_in_flight
-from trivet.changes.deploy.wait import Decision, expectation
+from trivet.changes.deploy.steps import DeploySteps, in_flight_error
 from trivet.changes.run.events import Noted
 from trivet.changes.run.steps import StepContext
 from trivet.errors import ChangeStopped, TrivetError
@@ -63,7 +63,7 @@ class DeployReport:
 class DeployContext:
     """The inputs of a deploy's steps. Both are None if the nodes already have the instance."""
 
-    composed: Composed | None = None
+    composed: DeployConfiguration | None = None
     release: Release | None = None
 
 
@@ -73,39 +73,39 @@ class DeployRun:
     def __init__(
         self,
         plan: DeployPlan,
-        work: DeployContext,
-        under_way: StepContext,
+        inputs: DeployContext,
+        context: StepContext,
         steps: DeploySteps,
         history: Callable[[], Sequence[Mapping[str, Any]]],
     ) -> None:
         self._history = history
         self._plan = plan
-        self._work = work
-        self._under_way = under_way
+        self._inputs = inputs
+        self._context = context
         self._steps = steps
-        self._began = time.monotonic()
+        self._started = time.monotonic()
         self._seconds: dict[str, float] = {}
         self._decisions: dict[str, Decision] = {}
         self._short_hold: float | None = None
-        self._hold_began: float | None = None
+        self._hold_started: float | None = None
         self._hold_ended: float | None = None
         self.held: bool | None = None
-        self.beyond_return = False
+        self.past_point_of_no_return = False
         self.problem: TrivetError | None = None
         """The error of a failed post-deploy hook. The release is active regardless."""
 
-    def through(self, remaining: list[DeployStep]) -> None:
+    def run_steps(self, remaining: list[DeployStep]) -> None:
         """Run the remaining steps. Raise TrivetError if one fails or a stop is requested."""
         # A deploy that resumes after the record step may be visible to users, and is not undone automatically.
-        self.beyond_return = UNDONE_UNTIL not in remaining
+        self.past_point_of_no_return = POINT_OF_NO_RETURN not in remaining
         for step in remaining:
             if not self._is_needed(step):
                 continue
-            self._under_way.check_lease(step)
-            self._heed_stop(step)
-            self.beyond_return = self.beyond_return or step == UNDONE_UNTIL
-            self._under_way.begin(step, majority=step in (DeployStep.EXTEND, DeployStep.HOOK, DeployStep.RECORD))
-            self._seconds[step] = self._under_way.do(step, self._works()[step])
+            self._context.check_lease(step)
+            self._check_stop_request(step)
+            self.past_point_of_no_return = self.past_point_of_no_return or step == POINT_OF_NO_RETURN
+            self._context.begin(step, majority=step in (DeployStep.EXTEND, DeployStep.HOOK, DeployStep.RECORD))
+            self._seconds[step] = self._context.do(step, self._step_functions()[step])
 
     def _is_needed(self, step: DeployStep) -> bool:
         if step == DeployStep.STATIC:
@@ -114,20 +114,20 @@ class DeployRun:
             return any(decision.extends for decision in self._decisions.values())
         return bool(self.held) or step not in (DeployStep.HOLD, DeployStep.RELEASE)
 
-    def _heed_stop(self, before: DeployStep) -> None:
+    def _check_stop_request(self, before: DeployStep) -> None:
         """Raise ChangeStopped if a stop was requested, except before the short switch and release steps."""
-        if before not in (DeployStep.SWITCH, DeployStep.RELEASE) and (by := self._under_way.stopped_by()):
+        if before not in (DeployStep.SWITCH, DeployStep.RELEASE) and (by := self._context.stopped_by()):
             raise ChangeStopped(
                 f"stopped by {by} before the {labels.label(before)} step", f"trivet deploy {self._plan.label} --resume"
             )
 
-    def _works(self) -> Mapping[DeployStep, Callable[[], None]]:
+    def _step_functions(self) -> Mapping[DeployStep, Callable[[], None]]:
         instance = self._plan.instance
         return {
             DeployStep.SHIP: self._ship,
             DeployStep.RUNTIME: self._runtime,
             DeployStep.PREPARE: self._prepare,
-            DeployStep.ASK: self._ask,
+            DeployStep.ASK: self._check_migrations,
             DeployStep.STATIC: self._static,
             DeployStep.EXTEND: self._extend,
             DeployStep.HOLD: self._hold,
@@ -147,36 +147,36 @@ class DeployRun:
         }
 
     def _ship(self) -> None:
-        assert self._work.release is not None and self._work.composed is not None
-        for release in (self._work.release, *self._work.composed.beside):
+        assert self._inputs.release is not None and self._inputs.composed is not None
+        for release in (self._inputs.release, *self._inputs.composed.beside):
             self._steps.ship(release.name, release.archive, release.sha256)
 
     def _runtime(self) -> None:
-        composed = self._work.composed
+        composed = self._inputs.composed
         for warning in self._steps.runtime(composed.instance if composed else self._plan.instance):
-            self._under_way.journal.write("note", text=warning)
-            self._under_way.listener(Noted(f"W: {warning}"))
+            self._context.journal.write("note", text=warning)
+            self._context.listener(Noted(f"W: {warning}"))
 
     def _prepare(self) -> None:
-        if self._work.composed is None:
+        if self._inputs.composed is None:
             self._steps.restore(self._plan.instance)
             return
-        for cores in self._work.composed.cores.values():
+        for cores in self._inputs.composed.cores.values():
             self._steps.configure_solr(cores)
-        self._steps.prepare(self._work.composed.instance, self._work.composed.accounts)
+        self._steps.prepare(self._inputs.composed.instance, self._inputs.composed.accounts)
 
-    def _ask(self) -> None:
+    def _check_migrations(self) -> None:
         plan = self._plan
         for instance, hold in {plan.instance: plan.hold, **plan.beside}.items():
             last = self._decisions[instance] = self._steps.check_migrations(instance, hold, plan.before, plan.hook_node)
             if last.held:
                 break
         self.held, reason = last.held, (last if last.held else self._decisions[plan.instance]).why
-        self._under_way.journal.write("decided", hold=self.held, reason=reason)
-        self._under_way.listener(Noted(f"requests {'are' if self.held else 'are not'} held during the hook: {reason}"))
-        if self.held and (text := expectation(self._history(), plan.hold, self._table_seconds)):
-            self._under_way.journal.write("note", text=text)
-            self._under_way.listener(Noted(text))
+        self._context.journal.write("decided", hold=self.held, reason=reason)
+        self._context.listener(Noted(f"requests {'are' if self.held else 'are not'} held during the hook: {reason}"))
+        if self.held and (text := describe_expected_hold(self._history(), plan.hold, self._table_seconds)):
+            self._context.journal.write("note", text=text)
+            self._context.listener(Noted(text))
 
     @property
     def _table_seconds(self) -> float:
@@ -192,9 +192,9 @@ class DeployRun:
         self._short_hold = round(max(self._steps.extend(instance, self._plan.hook_node) for instance in extended), 2)
 
     def _hold(self) -> None:
-        self._hold_began = time.monotonic()
+        self._hold_started = time.monotonic()
         if in_flight := self._steps.hold():
-            raise still_in_flight(in_flight, self._plan.label)
+            raise in_flight_error(in_flight, self._plan.label)
 
     def _hook(self, hook: str) -> None:
         self._steps.hook(self._plan.instance, hook, self._plan.hook_node)
@@ -208,14 +208,14 @@ class DeployRun:
             self._hook("post_deploy")
         except TrivetError as error:
             self.problem = error
-            self._under_way.journal.write("note", text=error.message)
-            self._under_way.listener(Noted(f"W: {error.message} (the new release is active)"))
+            self._context.journal.write("note", text=error.message)
+            self._context.listener(Noted(f"W: {error.message} (the new release is active)"))
 
     def report(self, journal: Path) -> DeployReport:
         held = self._short_hold
-        if self._hold_began is not None and self._hold_ended is not None:
-            held = round(self._hold_ended - self._hold_began, 2)
-        seconds = time.monotonic() - self._began
+        if self._hold_started is not None and self._hold_ended is not None:
+            held = round(self._hold_ended - self._hold_started, 2)
+        seconds = time.monotonic() - self._started
         return DeployReport(
             self._plan, journal, seconds, dict(self._seconds), held, self._steps.lost, self._table_seconds
         )

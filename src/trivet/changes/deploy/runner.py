@@ -14,13 +14,13 @@ from trivet.changes.deploy.plan import (
 )
 from trivet.changes.deploy.run import DeployContext, DeployReport, DeployRun
 from trivet.changes.deploy.steps import DeploySteps
-from trivet.changes.rollout.cluster_state import view_of
+from trivet.changes.rollout.cluster_state import build_cluster_state
 from trivet.changes.rollout.priorities import core_priorities
 from trivet.changes.run.copies import NodeJournals
 from trivet.changes.run.events import LeaseEvent, Listener, Noted, Progressed, RunStarted
-from trivet.changes.run.journal import Journal, changes
+from trivet.changes.run.journal import Journal, list_changes
 from trivet.changes.run.lease import Lease
-from trivet.changes.run.steps import StepContext, words
+from trivet.changes.run.steps import StepContext, error_text
 from trivet.changes.run.stop import StopRequest
 from trivet.errors import ChangeStopped, InputError, LeaseHeld
 from trivet.machines.remote import Nodes, observe
@@ -37,34 +37,34 @@ class DeployRunner:
         self._environment, self._nodes = environment, nodes
         self._owner, self._listener, self._stop = owner, listener, stop
 
-    def lease(self, purpose: str, *, patience: bool) -> Lease:
+    def lease(self, purpose: str, *, take_over: bool) -> Lease:
         return Lease(
             self._nodes,
             self._owner,
             purpose,
-            patience=patience,
+            take_over=take_over,
             at_once=True,
-            tell=lambda text: self._listener(LeaseEvent(text)),
+            log=lambda text: self._listener(LeaseEvent(text)),
         )
 
     def open_journal(self) -> Journal | None:
         """Return the journal of the unfinished deploy, if any."""
         copies = NodeJournals(self._nodes)
-        for item in changes(copies.summaries()):
+        for item in list_changes(copies.summaries()):
             if item["state"] in OPEN_STATES and item["change"].get("kind") in (DEPLOY, ROLLBACK):
-                return Journal.reopened(self._environment.label, item["id"], copies)
+                return Journal.reopen(self._environment.label, item["id"], copies)
         return None
 
-    def begin(self, lease: Lease, plan: DeployPlan, work: DeployContext) -> DeployReport:
+    def begin(self, lease: Lease, plan: DeployPlan, inputs: DeployContext) -> DeployReport:
         """Run a plan with a new journal."""
         if self._stop.by:
             raise ChangeStopped(f"stopped by {self._stop.by} before anything was changed")
         journal = Journal.begin(self._environment.label, self._owner, NodeJournals(self._nodes))
         journal.write("plan", majority=True, owner=self._owner, plan=plan.to_dict())
-        return self._run(lease, journal, plan, work, list(plan.steps), held=None)
+        return self._run(lease, journal, plan, inputs, list(plan.steps), held=None)
 
     def resume(self, lease: Lease, journal: Journal) -> DeployReport:
-        plan = _plan_of(journal)
+        plan = _read_plan(journal)
         progress = DeployProgress.of(journal.lines)
         journal.write("resumed", majority=True, owner=self._owner)
         self._end_short_hold(progress)
@@ -78,9 +78,9 @@ class DeployRunner:
             )
         return self._run(lease, journal, plan, DeployContext(), remaining, held=progress.held)
 
-    def take_back(self, lease: Lease, journal: Journal) -> DeployReport:
+    def revert(self, lease: Lease, journal: Journal) -> DeployReport:
         """Revert an interrupted deploy."""
-        plan, progress = _plan_of(journal), DeployProgress.of(journal.lines)
+        plan, progress = _read_plan(journal), DeployProgress.of(journal.lines)
         journal.write("resumed", majority=True, owner=self._owner)
         self._end_short_hold(progress)
         if progress.may_be_undone or plan.before is None:
@@ -97,7 +97,7 @@ class DeployRunner:
             before=plan.instance,
         )
         if progress.held:
-            DeploySteps(self._environment, self._nodes, self._owner, self._tell).release()
+            DeploySteps(self._environment, self._nodes, self._owner, self._log).release()
         journal.write("rolled back", by=self._owner)
         return self.begin(lease, rollback_plan, DeployContext())
 
@@ -106,7 +106,7 @@ class DeployRunner:
         lease: Lease,
         journal: Journal,
         plan: DeployPlan,
-        work: DeployContext,
+        inputs: DeployContext,
         remaining: list[DeployStep],
         *,
         held: bool | None,
@@ -114,38 +114,40 @@ class DeployRunner:
         self._listener(RunStarted(journal.id, plan.purpose, plan.to_dict()))
         context = StepContext(lease, journal, self._listener, self._stop)
         with core_priorities(self._environment).lower_runner_priority():
-            steps = DeploySteps(self._environment, self._nodes, self._owner, self._tell)
-            run = DeployRun(plan, work, context, steps, lambda: changes(NodeJournals(self._nodes).summaries()))
+            steps = DeploySteps(self._environment, self._nodes, self._owner, self._log)
+            run = DeployRun(plan, inputs, context, steps, lambda: list_changes(NodeJournals(self._nodes).summaries()))
             run.held = held
             try:
                 if not DeployProgress.of(journal.lines).ended:
-                    journal.write("snapshot", **view_of(self._environment, observe(self._nodes)).to_line("before"))
-                run.through(remaining)
+                    journal.write(
+                        "snapshot", **build_cluster_state(self._environment, observe(self._nodes)).to_line("before")
+                    )
+                run.run_steps(remaining)
             except BaseException as error:
-                self._failed(journal, plan, run, error)
+                self._handle_failure(journal, plan, run, error)
                 raise
             after = steps.last_observation or observe(self._nodes)
-            journal.write("snapshot", **view_of(self._environment, after).to_line("after"))
+            journal.write("snapshot", **build_cluster_state(self._environment, after).to_line("after"))
             report = run.report(journal.path)
             journal.write("done", seconds=round(report.seconds, 1), result=report.to_dict())
         if run.problem is not None:
             raise run.problem
         return report
 
-    def _failed(self, journal: Journal, plan: DeployPlan, run: DeployRun, error: BaseException) -> None:
+    def _handle_failure(self, journal: Journal, plan: DeployPlan, run: DeployRun, error: BaseException) -> None:
         """Undo a failed deploy that users have not seen, or else record it as halted.
 
         Nothing is undone without the lease, since its new holder may be working on the same nodes.
         """
-        message = words(error)
-        if run.beyond_return or isinstance(error, LeaseHeld):
+        message = error_text(error)
+        if run.past_point_of_no_return or isinstance(error, LeaseHeld):
             journal.write("halted", error=message, remaining=list(plan.nodes))
             return
         self._undo(journal, plan, held=bool(run.held), error=message)
 
     def _undo(self, journal: Journal, plan: DeployPlan, *, held: bool, error: str = "undone") -> None:
         """Restore the state before the deploy. The old release has stayed active throughout."""
-        steps = DeploySteps(self._environment, self._nodes, self._owner, self._tell)
+        steps = DeploySteps(self._environment, self._nodes, self._owner, self._log)
         if held:
             steps.release()
         steps.discard(plan.instance)
@@ -157,13 +159,13 @@ class DeployRunner:
             text = f"the deploy was undone: {plan.before or 'the previous release'} is still active"
         self._listener(Noted(text))
 
-    def _end_short_hold(self, standing: DeployProgress) -> None:
-        if standing.is_extending:
-            DeploySteps(self._environment, self._nodes, self._owner, self._tell).release()
+    def _end_short_hold(self, progress: DeployProgress) -> None:
+        if progress.is_extending:
+            DeploySteps(self._environment, self._nodes, self._owner, self._log).release()
 
-    def _tell(self, node: str, text: str) -> None:
+    def _log(self, node: str, text: str) -> None:
         self._listener(Progressed(node, text))
 
 
-def _plan_of(journal: Journal) -> DeployPlan:
+def _read_plan(journal: Journal) -> DeployPlan:
     return DeployPlan.from_dict(next(line for line in journal.lines if line["kind"] == "plan")["plan"])

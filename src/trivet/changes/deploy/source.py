@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from trivet.changes.deploy.preflight import SERVED, ActivePhp, check_for, main_application
+from trivet.changes.deploy.preflight import SUPPORTED_RUNTIME, ActivePhp, check_for, main_application
 from trivet.errors import InputError
 from trivet.model import Environment
 from trivet.paths import releases_directory
@@ -20,23 +20,27 @@ from trivet.release.build import BuildSettings, Release, Store, Tree, build, tre
 from trivet.release.project import Project
 from trivet.release.project.application import Application
 from trivet.release.project.check import CLUSTER_FILES
-from trivet.release.project.files import PREFIXES, php_ini
+from trivet.release.project.files import PREFIXES, php_ini_path
 from trivet.release.project.shop.packages import LOCK
 from trivet.release.project.trivet_yaml import FILE as OWN_FILE
-from trivet.release.runtime.generated import MARKS
+from trivet.release.runtime.generated import MAGENTO_MARKERS
 
-Say = Callable[[str], None]
+LogFunction = Callable[[str], None]
 """Receives one log line."""
 
 
-PROJECT = "project"
+PROJECT_DIRECTORY = "project"
 """Subdirectory of a release with its project's configuration files from the last build or deploy."""
-BESIDE = ".releases.json"
+COMPANIONS_FILE = ".releases.json"
 """File in that directory that lists the releases deployed with this one."""
-DEPLOY = "trivet deploy ENV DIR"
-KEPT = (*MARKS, LOCK)
+DEPLOY_COMMAND = "trivet deploy ENV DIR"
+SAVED_FILES = (*MAGENTO_MARKERS, LOCK)
 """Files saved for each application: those that identify Magento, and the lock file, which lists extensions."""
-SETTINGS = (".magento.env.yaml", OWN_FILE, *(f"{prefix}/{name}.yaml" for prefix in PREFIXES for name in CLUSTER_FILES))
+SETTINGS_FILES = (
+    ".magento.env.yaml",
+    OWN_FILE,
+    *(f"{prefix}/{name}.yaml" for prefix in PREFIXES for name in CLUSTER_FILES),
+)
 
 
 def release_store() -> Store:
@@ -60,12 +64,12 @@ class Source:
     releases: Mapping[str, Release] = field(default_factory=dict)
 
     @classmethod
-    def named(cls, words: str, application: str = "") -> Source:
+    def named(cls, name: str, application: str = "") -> Source:
         """Resolve a directory, or a commit of the current repository. Raise InputError if it is neither."""
-        if Path(words).is_dir():
-            return cls(Path(words), application=application)
+        if Path(name).is_dir():
+            return cls(Path(name), application=application)
         result = subprocess.run(
-            ["git", "rev-parse", "--verify", "--quiet", f"{words}^{{commit}}"],
+            ["git", "rev-parse", "--verify", "--quiet", f"{name}^{{commit}}"],
             capture_output=True,
             text=True,
             check=False,
@@ -74,8 +78,8 @@ class Source:
             # Raises a more specific error if Git cannot or may not read the repository.
             tree_of_directory(Path.cwd())
             raise InputError(
-                f"{words} is neither a directory nor a commit of the repository in {Path.cwd()}",
-                f"cd into your project's repository, or give its directory: {DEPLOY}",
+                f"{name} is neither a directory nor a commit of the repository in {Path.cwd()}",
+                f"cd into your project's repository, or give its directory: {DEPLOY_COMMAND}",
             )
         return cls(Path(), ref=result.stdout.strip(), application=application)
 
@@ -88,17 +92,17 @@ class Source:
             InputError: it was built by an older version that did not save the project's files.
         """
         release = release_store().get(name)
-        directory = release.directory / PROJECT
+        directory = release.directory / PROJECT_DIRECTORY
         if not directory.is_dir():
-            raise InputError(f"{name} has no project files because an older Trivet version built it", DEPLOY)
-        releases = [release, *map(release_store().get, beside_of(directory))]
+            raise InputError(f"{name} has no project files because an older Trivet version built it", DEPLOY_COMMAND)
+        releases = [release, *map(release_store().get, companion_releases(directory))]
         return cls(directory, application=release.application, releases={item.application: item for item in releases})
 
     @contextmanager
     def opened(
         self,
         environment: Environment,
-        say: Say,
+        log: LogFunction,
         *,
         active_php: ActivePhp | None = None,
         build_variables: Mapping[str, str] | None = None,
@@ -110,7 +114,7 @@ class Source:
             InputError: the files are invalid, or the environment cannot run them. Every error is logged first.
         """
         with self._tree() as tree:
-            say("Validating configuration files")
+            log("Validating configuration files")
             project = check_for(
                 environment,
                 tree.directory,
@@ -121,19 +125,19 @@ class Source:
                 php_versions=php_versions,
             )
             for name, needs in project.requirements.items() if project.generated else ():
-                say(f"Found {needs.product}: the built-in recipe deploys it as `{name}`, on PHP {needs.php}")
+                log(f"Found {needs.product}: the built-in recipe deploys it as `{name}`, on PHP {needs.php}")
             for finding in project.warnings:
-                say(f"W: {finding.text}")
+                log(f"W: {finding.text}")
             if not project.ok:
-                say("E: Error parsing configuration files:")
+                log("E: Error parsing configuration files:")
                 for finding in project.errors:
-                    say(f"   - {finding.text}")
+                    log(f"   - {finding.text}")
                 command = f"trivet project check {self.directory} --environment {environment.label}"
                 raise InputError(f"Invalid configuration files, aborting build: {project.errors[0].text}", command)
             chosen = main_application(environment, project, self.application)
-            yield CheckedProject(tree, project, chosen, self.releases, self._beside(project, chosen, say))
+            yield CheckedProject(tree, project, chosen, self.releases, self._beside(project, chosen, log))
 
-    def _beside(self, project: Project, chosen: Application, say: Say) -> tuple[Application, ...]:
+    def _beside(self, project: Project, chosen: Application, log: LogFunction) -> tuple[Application, ...]:
         """Return the other applications to deploy with the default one."""
         others = [item for item in project.applications if item.name != chosen.name]
         if self.releases:
@@ -141,9 +145,9 @@ class Source:
         if self.application:
             return ()
         for item in others:
-            if item.runtime != SERVED:
-                say(f"W: skipping {item.name}, which runs on {item.runtime}; {chosen.name} serves its routes")
-        return tuple(item for item in others if item.runtime == SERVED)
+            if item.runtime != SUPPORTED_RUNTIME:
+                log(f"W: skipping {item.name}, which runs on {item.runtime}; {chosen.name} serves its routes")
+        return tuple(item for item in others if item.runtime == SUPPORTED_RUNTIME)
 
     @contextmanager
     def _tree(self) -> Iterator[Tree]:
@@ -169,51 +173,55 @@ class CheckedProject:
     built: Mapping[str, Release] = field(default_factory=dict)
     beside: tuple[Application, ...] = ()
 
-    def release(self, environment: Environment, settings: BuildSettings, say: Say) -> Release:
+    def release(self, environment: Environment, settings: BuildSettings, log: LogFunction) -> Release:
         """Build the application's release, or reuse an identical build."""
-        return self._release(self.application, settings, say)
+        return self._release(self.application, settings, log)
 
-    def releases_beside(self, settings: BuildSettings, say: Say) -> tuple[Release, ...]:
+    def releases_beside(self, settings: BuildSettings, log: LogFunction) -> tuple[Release, ...]:
         """Build or reuse the releases of the other applications, in order."""
-        return tuple(self._release(item, settings, say) for item in self.beside)
+        return tuple(self._release(item, settings, log) for item in self.beside)
 
-    def _release(self, application: Application, settings: BuildSettings, say: Say) -> Release:
+    def _release(self, application: Application, settings: BuildSettings, log: LogFunction) -> Release:
         if application.name in self.built:
             return self.built[application.name]
-        return build(self.tree, application, store=release_store(), settings=settings, output=say)
+        return build(self.tree, application, store=release_store(), settings=settings, output=log)
 
     def keep(self, release: Release, beside: Iterable[Release] = ()) -> None:
         """Save the project's files with its release."""
         if not self.built:
-            keep_project(self.tree, self.project, release, beside)
+            save_project_files(self.tree, self.project, release, beside)
 
 
-def beside_of(kept: Path) -> list[str]:
+def companion_releases(project_directory: Path) -> list[str]:
     """Return the names of the releases deployed with the one whose saved project files are in this directory."""
-    path = kept / BESIDE
+    path = project_directory / COMPANIONS_FILE
     return list(json.loads(path.read_text(encoding="utf-8"))) if path.is_file() else []
 
 
-def keep_project(tree: Tree, project: Project, release: Release, beside: Iterable[Release] = ()) -> None:
+def save_project_files(tree: Tree, project: Project, release: Release, beside: Iterable[Release] = ()) -> None:
     """Save a project's files with its release, so that it can be deployed again without the repository."""
     application_files = [
         name
         for item in project.applications
-        for name in (item.file, php_ini(item.root), *(posixpath.join(item.root.strip("/"), mark) for mark in KEPT))
+        for name in (
+            item.file,
+            php_ini_path(item.root),
+            *(posixpath.join(item.root.strip("/"), mark) for mark in SAVED_FILES),
+        )
     ]
     application_files += [
         path for cores in project.cores.values() for core in cores.values() for path in core.files.values()
     ]
-    staged, destination = release.directory / f".{PROJECT}", release.directory / PROJECT
+    staged, destination = release.directory / f".{PROJECT_DIRECTORY}", release.directory / PROJECT_DIRECTORY
     shutil.rmtree(staged, ignore_errors=True)
     for name, text in project.generated.items():
         (staged / name).parent.mkdir(parents=True, exist_ok=True)
         (staged / name).write_text(text, encoding="utf-8")
-    for name in (*SETTINGS, *application_files):
+    for name in (*SETTINGS_FILES, *application_files):
         source = tree.directory / name
         if source.is_file():
             (staged / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(source, staged / name)
-    (staged / BESIDE).write_text(json.dumps([item.name for item in beside]), encoding="utf-8")
+    (staged / COMPANIONS_FILE).write_text(json.dumps([item.name for item in beside]), encoding="utf-8")
     shutil.rmtree(destination, ignore_errors=True)
     staged.rename(destination)

@@ -13,47 +13,47 @@ from pathlib import Path
 from typing import Any
 
 from trivet.changes.deploy.database import Account, accounts_script
-from trivet.changes.deploy.wait import Decision, decision_of, listed
+from trivet.changes.deploy.hold_decision import Decision, abbreviate, decision_from_forecast
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.machines.remote import Nodes, Observation, observe
 from trivet.model import Environment, Node
 from trivet.node.health.findings import State
 from trivet.node.services.application.instance import Instance
 
-SHIP_SECONDS = 1800.0
+UPLOAD_SECONDS = 1800.0
 UNPACK_SECONDS = 900.0
 RUNTIME_SECONDS = 1800.0
 PREPARE_SECONDS = 300.0
 SWITCH_SECONDS = 180.0
-ASK_SECONDS = 300.0
+CHECK_SECONDS = 300.0
 HOOK_SECONDS = 3600.0
 IN_FLIGHT_SECONDS = 60.0
 """Timeout for requests in flight during a hold. Must be shorter than the maximum time a request is held."""
-ANNOUNCED_SECONDS = 3600
+FLAG_EXPIRES_SECONDS = 3600
 HEALTHY_SECONDS = 180.0
 POLL_SECONDS = 0.5
-SERVING = ("web", "application")
+WEB_TIER_SERVICES = ("web", "application")
 UPGRADE_NEEDED = 2
 """Exit code of Magento's ``setup:db:status`` and ``app:config:status`` (2.4.7, DbStatusCommand)."""
-DATABASE_QUESTION, SETTINGS_QUESTION = "php bin/magento setup:db:status", "php bin/magento app:config:status"
-LULL_SECONDS = (1.0, 1.0, 1.5, 1.5, 5.0, IN_FLIGHT_SECONDS)
+DATABASE_CHECK, SETTINGS_CHECK = "php bin/magento setup:db:status", "php bin/magento app:config:status"
+SHORT_HOLD_SECONDS = (1.0, 1.0, 1.5, 1.5, 5.0, IN_FLIGHT_SECONDS)
 """How long each attempt at a short hold waits for requests in flight."""
 MAGENTO_SETTINGS = "app/etc/config.php"
 """Lists a release's modules. The mounted copy is the old release's until the deploy hook runs, so checks must use the
 built copy; otherwise a release with a new module would appear to need no migration."""
 
-Tell = Callable[[str, str], None]
+LogFunction = Callable[[str, str], None]
 """Receives a progress message as (node, text)."""
 
 
 class DeploySteps:
     """The deploy steps for an environment. ``owner`` is recorded with every flag that is set."""
 
-    def __init__(self, environment: Environment, nodes: Nodes, owner: str, tell: Tell) -> None:
+    def __init__(self, environment: Environment, nodes: Nodes, owner: str, log: LogFunction) -> None:
         self._environment = environment
         self._nodes = nodes
         self._owner = owner
-        self._tell = tell
+        self._log = log
         self._lost: dict[str, str] = {}
         self.last_observation: Observation | None = None
         """The result of the last health check."""
@@ -72,7 +72,7 @@ class DeploySteps:
     def ship(self, release: str, archive: Path, sha256: str) -> None:
         """Upload the archive to the shared volume and unpack it on every node."""
         command = ["trivet-agent", "release", "receive", release, "--sha256", sha256]
-        self._on_one(lambda node: self._nodes.send(node, command, archive, SHIP_SECONDS), command)
+        self._on_one(lambda node: self._nodes.send(node, command, archive, UPLOAD_SECONDS), command)
         self._everywhere("release", "unpack", release, "--sha256", sha256, timeout=UNPACK_SECONDS)
 
     def runtime(self, instance: Instance | str) -> list[str]:
@@ -86,7 +86,7 @@ class DeploySteps:
             )
         for name, response in responses.items():
             if response["installed"]:
-                self._tell(name, f"installed {', '.join(response['installed'])}")
+                self._log(name, f"installed {', '.join(response['installed'])}")
         return list(dict.fromkeys(warning for response in responses.values() for warning in response["warnings"]))
 
     def prepare(self, instance: Instance, accounts: Sequence[Account]) -> None:
@@ -101,7 +101,7 @@ class DeploySteps:
         responses = self._each(
             self.present, lambda node: self._nodes.send(node, argv, description, PREPARE_SECONDS), argv[1:]
         )
-        self._need_answers(responses, health_page=None)
+        self._check_pages(responses, health_page=None)
 
     def configure_solr(self, cores: Mapping[str, Any]) -> None:
         """Create or reload Solr cores. A core that Solr rejects keeps its old configuration."""
@@ -111,7 +111,7 @@ class DeploySteps:
     def restore(self, instance: str) -> None:
         """Start an earlier instance next to the active one on every node."""
         responses = self._everywhere("release", "restore", instance, timeout=PREPARE_SECONDS)
-        self._need_answers(responses, health_page=None)
+        self._check_pages(responses, health_page=None)
 
     def check_migrations(self, instance: str, hold: str, before: str | None, name: str = "") -> Decision:
         """Decide whether requests must be held during the deploy hook.
@@ -127,17 +127,17 @@ class DeploySteps:
             return Decision(False, "`hold: never` is set")
         if hold != "auto":
             return Decision(self._needs_change(instance, hold), f"decided by `{hold}`")
-        if self._asked(instance, "test -f bin/magento") != 0:
+        if self._run_check(instance, "test -f bin/magento") != 0:
             return Decision(True, "the release has no bin/magento to check for migrations")
         if before is None:
             # Before Magento is installed, every check exits with 1, which looks like any other failure.
             return Decision(True, "this is the first release")
-        response = self._said(name or self.present[0].name, "release", "foresee", instance, timeout=HOOK_SECONDS)
+        response = self._run_agent(name or self.present[0].name, "release", "foresee", instance, timeout=HOOK_SECONDS)
         if response["forecast"] is not None:
-            return decision_of(response["forecast"], static=response["static"])
-        return self._ask_magento(instance, before)
+            return decision_from_forecast(response["forecast"], static=response["static"])
+        return self._check_magento(instance, before)
 
-    def _ask_magento(self, instance: str, before: str) -> Decision:
+    def _check_magento(self, instance: str, before: str) -> Decision:
         """Decide for a Magento with a custom deploy hook, and name the modules that change the database.
 
         ``setup:db:status`` names no modules, and always reports changes if Magento does not know the server's version.
@@ -145,72 +145,72 @@ class DeploySteps:
         """
         argv = ("release", "schema", instance)
         node = self.present[0]
-        changed = self._nodes.answer(self._nodes.asked(node, argv, ASK_SECONDS), argv)["changed"]
-        if changed and self._needs_change(instance, DATABASE_QUESTION):
-            return Decision(True, f"the database changes for {listed(changed)}")
-        if self._needs_change(instance, SETTINGS_QUESTION) and not self._needs_change(before, SETTINGS_QUESTION):
-            return Decision(True, f"`{SETTINGS_QUESTION}` reports settings to import")
+        changed = self._nodes.parse_response(self._nodes.run_agent(node, argv, CHECK_SECONDS), argv)["changed"]
+        if changed and self._needs_change(instance, DATABASE_CHECK):
+            return Decision(True, f"the database changes for {abbreviate(changed)}")
+        if self._needs_change(instance, SETTINGS_CHECK) and not self._needs_change(before, SETTINGS_CHECK):
+            return Decision(True, f"`{SETTINGS_CHECK}` reports settings to import")
         return Decision(False, "the new release needs no database changes")
 
-    def _needs_change(self, instance: str, question: str) -> bool:
+    def _needs_change(self, instance: str, command: str) -> bool:
         """Run a check command. Raise ChangeHalted if its exit code means neither yes nor no."""
-        code = self._asked(instance, question)
+        code = self._run_check(instance, command)
         if code not in (0, UPGRADE_NEEDED):
-            raise ChangeHalted(f"`{question}` exited with code {code} in {instance}")
+            raise ChangeHalted(f"`{command}` exited with code {code} in {instance}")
         return code == UPGRADE_NEEDED
 
-    def _asked(self, instance: str, question: str) -> int:
+    def _run_check(self, instance: str, command: str) -> int:
         node = self.present[0]
-        options = ["--timeout", str(ASK_SECONDS), "--built", MAGENTO_SETTINGS]
-        argv = ["trivet-agent", "release", "run", instance, *options, "--", "sh", "-c", question]
-        result = self._nodes.follow(node, argv, lambda line: self._tell(node.name, line), ASK_SECONDS + 30)
-        return int(self._nodes.answer(result, argv[1:])["code"])
+        options = ["--timeout", str(CHECK_SECONDS), "--built", MAGENTO_SETTINGS]
+        argv = ["trivet-agent", "release", "run", instance, *options, "--", "sh", "-c", command]
+        result = self._nodes.follow(node, argv, lambda line: self._log(node.name, line), CHECK_SECONDS + 30)
+        return int(self._nodes.parse_response(result, argv[1:])["code"])
 
     def static(self, instance: str, name: str) -> None:
         """Reuse or generate the instance's static content on the hook node."""
-        self._tell(name, self._followed(name, "static", instance)["done"])
+        self._log(name, self._run_streaming(name, "static", instance)["done"])
 
     def extend(self, instance: str, name: str) -> float:
         """Apply the release's additive schema changes, and return the longest hold in seconds."""
-        longest = self._extend_in_lull(instance, name)
-        if self._said(name, "release", "follow-up", instance, timeout=ASK_SECONDS + 30)["statements"]:
-            longest = max(longest, self._extend_in_lull(instance, name))
+        longest = self._extend_in_short_hold(instance, name)
+        if self._run_agent(name, "release", "follow-up", instance, timeout=CHECK_SECONDS + 30)["statements"]:
+            longest = max(longest, self._extend_in_short_hold(instance, name))
         return longest
 
-    def _extend_in_lull(self, instance: str, name: str) -> float:
+    def _extend_in_short_hold(self, instance: str, name: str) -> float:
         """Extend the schema in a short hold. If a slow request is in flight, release the hold and retry later."""
         longest = 0.0
-        for timeout in LULL_SECONDS:
+        for timeout in SHORT_HOLD_SECONDS:
             started = time.monotonic()
             try:
                 if not (in_flight := self._hold_proxies(timeout)):
-                    self._said(name, "release", "extend", instance, timeout=ASK_SECONDS + 30)
+                    self._run_agent(name, "release", "extend", instance, timeout=CHECK_SECONDS + 30)
             finally:
                 self._release_proxies()
             seconds = time.monotonic() - started
             longest = max(longest, seconds)
             outcome = f"; gave up with {in_flight} still in flight" if in_flight else ""
-            self._tell("all", f"held requests for {seconds:.1f} s{outcome}")
+            self._log("all", f"held requests for {seconds:.1f} s{outcome}")
             if not in_flight:
                 return longest
             time.sleep(min(2 * timeout, 10.0))
-        raise still_in_flight(in_flight, self._environment.label)
+        raise in_flight_error(in_flight, self._environment.label)
 
     def hold(self) -> int:
         """Hold new requests in every proxy, and return how many are still in flight after the timeout."""
-        self._tell("all", "holding requests")
+        self._log("all", "holding requests")
         in_flight = self._hold_proxies(IN_FLIGHT_SECONDS)
         self.announce()
         return in_flight
 
-    def _hold_proxies(self, patience: float) -> int:
-        argv = ("proxy", "hold", "web", "--wait", str(patience))
-        responses = self._each(self._proxies, lambda node: self._nodes.asked(node, argv, patience + 30), argv)
+    def _hold_proxies(self, timeout: float) -> int:
+        argv = ("proxy", "hold", "web", "--wait", str(timeout))
+        responses = self._each(self._proxies, lambda node: self._nodes.run_agent(node, argv, timeout + 30), argv)
         return sum(int(response["in_flight"]) for response in responses.values())
 
     def _release_proxies(self) -> None:
         argv = ("proxy", "release", "web")
-        self._each(self._proxies, lambda node: self._nodes.asked(node, argv), argv)
+        self._each(self._proxies, lambda node: self._nodes.run_agent(node, argv), argv)
 
     @property
     def _proxies(self) -> list[Node]:
@@ -218,37 +218,37 @@ class DeploySteps:
 
     def stop_workers(self) -> None:
         """Pause crons, and stop running crons and workers on every node."""
-        argv = ("cron", "pause", "--owner", self._owner, "--expires", str(ANNOUNCED_SECONDS))
-        self._on_one(lambda node: self._nodes.asked(node, argv), argv)
+        argv = ("cron", "pause", "--owner", self._owner, "--expires", str(FLAG_EXPIRES_SECONDS))
+        self._on_one(lambda node: self._nodes.run_agent(node, argv), argv)
         self._everywhere("release", "rest", timeout=SWITCH_SECONDS)
 
     def start_workers(self) -> None:
         """Start the active instance's workers and resume crons."""
         self._everywhere("release", "work", timeout=SWITCH_SECONDS)
         argv = ("cron", "resume")
-        self._on_one(lambda node: self._nodes.asked(node, argv), argv)
+        self._on_one(lambda node: self._nodes.run_agent(node, argv), argv)
 
     def release(self) -> None:
         """Release the held requests."""
         self._release_proxies()
-        self._each(self.present, lambda node: self._nodes.asked(node, ("withdraw",)), ("withdraw",))
+        self._each(self.present, lambda node: self._nodes.run_agent(node, ("withdraw",)), ("withdraw",))
 
     def announce(self) -> None:
         """Flag every node as being deployed, so that health checks attribute failing pages to the deploy."""
-        argv = ("announce", "--owner", self._owner, "--expires", str(ANNOUNCED_SECONDS))
-        self._each(self.present, lambda node: self._nodes.asked(node, argv), argv)
+        argv = ("announce", "--owner", self._owner, "--expires", str(FLAG_EXPIRES_SECONDS))
+        self._each(self.present, lambda node: self._nodes.run_agent(node, argv), argv)
 
     def hook(self, instance: str, hook: str, name: str) -> float:
         """Run a hook on a node and return its duration in seconds. Raise ChangeHalted if it fails."""
-        return float(self._followed(name, "hook", instance, hook)["seconds"])
+        return float(self._run_streaming(name, "hook", instance, hook)["seconds"])
 
-    def _followed(self, name: str, *own: str) -> dict[str, Any]:
+    def _run_streaming(self, name: str, *own: str) -> dict[str, Any]:
         """Run a ``release`` subcommand that executes application code, log its output live, and return its response."""
         node = self._environment.node(name)
         argv = ["trivet-agent", "release", *own, "--timeout", str(HOOK_SECONDS)]
-        result = self._nodes.follow(node, argv, lambda line: self._tell(name, line), HOOK_SECONDS + 60)
+        result = self._nodes.follow(node, argv, lambda line: self._log(name, line), HOOK_SECONDS + 60)
         try:
-            return self._nodes.answer(result, argv[1:4])
+            return self._nodes.parse_response(result, argv[1:4])
         except RemoteError as error:
             raise ChangeHalted(f"{name}: {error.message.rpartition(': trivet-agent ')[2] or error.message}") from error
 
@@ -260,25 +260,25 @@ class DeploySteps:
         Args:
             is_rollback: the instance was active before, and is reactivated without a hook.
         """
-        self._said(name, "release", "take", instance, *(["--return"] if is_return else []), timeout=UNPACK_SECONDS)
+        self._run_agent(name, "release", "take", instance, *(["--return"] if is_return else []), timeout=UNPACK_SECONDS)
 
-    def _said(self, name: str, *words: str, timeout: float) -> dict[str, Any]:
+    def _run_agent(self, name: str, *words: str, timeout: float) -> dict[str, Any]:
         """Run an agent command that must run on this particular node. Raise ChangeHalted if it fails."""
-        result = self._nodes.asked(self._environment.node(name), words, timeout)
+        result = self._nodes.run_agent(self._environment.node(name), words, timeout)
         try:
-            return self._nodes.answer(result, words)
+            return self._nodes.parse_response(result, words)
         except RemoteError as error:
             raise ChangeHalted(error.message) from error
 
     def warm(self, instance: str) -> None:
         """Reload the instance's settings, and halt unless its warm-up pages work on every node."""
         responses = self._everywhere("release", "warm", instance, timeout=PREPARE_SECONDS)
-        self._need_answers(responses, health_page=self._health_page)
+        self._check_pages(responses, health_page=self._health_page)
 
     def record(self, instance: str) -> None:
         """Record the instance as active, so that nodes use it when they return."""
         argv = ("release", "record", instance)
-        self._on_one(lambda node: self._nodes.asked(node, argv), argv)
+        self._on_one(lambda node: self._nodes.run_agent(node, argv), argv)
 
     def switch(self, instance: str, *, at_once: bool) -> None:
         """Switch traffic to the instance on every node.
@@ -291,9 +291,9 @@ class DeploySteps:
             self._everywhere(*argv, timeout=SWITCH_SECONDS)
             return
         for node in self.present:
-            responses = self._each([node], lambda target: self._nodes.asked(target, argv, SWITCH_SECONDS), argv)
+            responses = self._each([node], lambda target: self._nodes.run_agent(target, argv, SWITCH_SECONDS), argv)
             if responses:
-                self._tell(node.name, f"serving {instance}")
+                self._log(node.name, f"serving {instance}")
 
     def retire(self, instance: str) -> None:
         """Stop the previous instance."""
@@ -302,14 +302,16 @@ class DeploySteps:
     def discard(self, instance: str) -> None:
         """Remove an instance that was never activated from every reachable node."""
         argv = ("release", "discard", instance)
-        for result in self._nodes.at_once(lambda node: self._nodes.asked(node, argv, SWITCH_SECONDS), self.present):
+        for result in self._nodes.in_parallel(
+            lambda node: self._nodes.run_agent(node, argv, SWITCH_SECONDS), self.present
+        ):
             if result.code != 0:
-                self._tell(result.node, f"could not remove the new instance: {result.error or result.output}")
+                self._log(result.node, f"could not remove the new instance: {result.error or result.output}")
 
     def check_health(self) -> None:
         """Wait until the participating nodes are healthy, then check that they serve pages."""
         deadline = time.monotonic() + HEALTHY_SECONDS
-        while problems := self._wrong():
+        while problems := self._health_problems():
             if time.monotonic() > deadline:
                 raise ChangeHalted(
                     f"environment still unhealthy after {HEALTHY_SECONDS:.0f} s: {'; '.join(problems[:3])}",
@@ -326,15 +328,17 @@ class DeploySteps:
         """Request the warm-up pages from every node and describe the failures."""
         argv = ("release", "visit")
         problems = []
-        for result in self._nodes.at_once(lambda node: self._nodes.asked(node, argv, PREPARE_SECONDS), self.present):
+        for result in self._nodes.in_parallel(
+            lambda node: self._nodes.run_agent(node, argv, PREPARE_SECONDS), self.present
+        ):
             if not result.reached:  # An unreachable node receives no traffic.
                 continue
             try:
-                pages = self._nodes.answer(result, argv)["warmed"]
+                pages = self._nodes.parse_response(result, argv)["warmed"]
             except RemoteError as error:
                 problems.append(error.message)
                 continue
-            page_problems = ((page["path"], complaint(page, self._health_page)) for page in pages)
+            page_problems = ((page["path"], page_problem(page, self._health_page)) for page in pages)
             problems += [f"{result.node}: {path} {problem}" for path, problem in page_problems if problem is not None]
         return problems
 
@@ -342,22 +346,22 @@ class DeploySteps:
     def _health_page(self) -> str:
         return self._environment.application.health_page if self._environment.application else ""
 
-    def _wrong(self) -> list[str]:
+    def _health_problems(self) -> list[str]:
         """Describe current problems. A lost node degrades every cluster, so then only the web tier counts."""
         self.last_observation = observe(self._nodes)
         counted = [
             item
             for item in self.last_observation.verdict.findings
-            if item.node not in self._lost and (not self._lost or item.service in SERVING)
+            if item.node not in self._lost and (not self._lost or item.service in WEB_TIER_SERVICES)
         ]
         unhealthy = [item for item in counted if item.state in (State.BROKEN, State.UNKNOWN)]
         return [f"{item.node or 'cluster'}: {item.service}: {item.reason}" for item in unhealthy]
 
     def _everywhere(self, *words: str, timeout: float) -> dict[str, dict[str, Any]]:
-        return self._each(self.present, lambda node: self._nodes.asked(node, words, timeout), words)
+        return self._each(self.present, lambda node: self._nodes.run_agent(node, words, timeout), words)
 
     def _each(
-        self, nodes: Iterable[Node], question: Callable[[Node], Any], words: Sequence[str]
+        self, nodes: Iterable[Node], run_on_node: Callable[[Node], Any], argv: Sequence[str]
     ) -> dict[str, dict[str, Any]]:
         """Return the agents' responses by node, and skip unreachable nodes from now on.
 
@@ -365,64 +369,64 @@ class DeploySteps:
             ChangeHalted: an agent command failed, or no majority of the service nodes remains.
         """
         responses = {}
-        for result in self._nodes.at_once(question, nodes):
+        for result in self._nodes.in_parallel(run_on_node, nodes):
             if not result.reached:
-                self._lose(result.node, result.error)
+                self._mark_lost(result.node, result.error)
                 continue
             try:
-                responses[result.node] = self._nodes.answer(result, words)
+                responses[result.node] = self._nodes.parse_response(result, argv)
             except RemoteError as error:
                 raise ChangeHalted(error.message) from error
         return responses
 
-    def _lose(self, name: str, why: str) -> None:
-        self._lost[name] = why
-        self._tell(name, f"unreachable ({why}): continuing the deploy without it")
+    def _mark_lost(self, name: str, reason: str) -> None:
+        self._lost[name] = reason
+        self._log(name, f"unreachable ({reason}): continuing the deploy without it")
         remaining = [node for node in self._environment.nodes if node.name not in self._lost]
         if len(remaining) * 2 <= len(self._environment.nodes):
             raise ChangeHalted(f"no majority of the nodes remains; unreachable: {', '.join(self._lost)}")
 
-    def _on_one(self, question: Callable[[Node], Any], words: Sequence[str], *, agent: bool = True) -> None:
+    def _on_one(self, run_on_node: Callable[[Node], Any], argv: Sequence[str], *, agent: bool = True) -> None:
         """Run a command on the first reachable service node. Raise ChangeHalted if it fails."""
         for node in [item for item in self.present if item in self._environment.nodes]:
-            result = question(node)
+            result = run_on_node(node)
             if not result.reached:
-                self._lose(node.name, result.error)
+                self._mark_lost(node.name, result.error)
                 continue
             if result.code != 0 and not agent:
-                raise ChangeHalted(f"{node.name}: {words[0]}: {result.error or result.output}")
+                raise ChangeHalted(f"{node.name}: {argv[0]}: {result.error or result.output}")
             try:
                 if agent:
-                    self._nodes.answer(result, words)
+                    self._nodes.parse_response(result, argv)
             except RemoteError as error:
                 raise ChangeHalted(error.message) from error
             return
 
-    def _need_answers(self, answers: dict[str, dict[str, Any]], health_page: str | None) -> None:
+    def _check_pages(self, responses: dict[str, dict[str, Any]], health_page: str | None) -> None:
         """Log the warm-up results, and raise ChangeHalted at the first page that :func:`page_problem` rejects."""
-        for name, response in answers.items():
+        for name, response in responses.items():
             for page in response["warmed"]:
-                if (problem := complaint(page, health_page)) is not None:
+                if (problem := page_problem(page, health_page)) is not None:
                     raise ChangeHalted(
                         f"{name}: {page['path']} of the new instance {problem}",
-                        f"trivet logs {self._environment.label} {log_of(page)} --node {name}",
+                        f"trivet logs {self._environment.label} {log_for_page(page)} --node {name}",
                     )
-                self._tell(name, f"{page['path']}: {page['status']} in {page['seconds'] * 1000:.0f} ms")
+                self._log(name, f"{page['path']}: {page['status']} in {page['seconds'] * 1000:.0f} ms")
 
 
-def still_in_flight(left: int, label: str) -> ChangeHalted:
+def in_flight_error(in_flight: int, label: str) -> ChangeHalted:
     return ChangeHalted(
-        f"cannot change the database: {left} requests were still in flight after {IN_FLIGHT_SECONDS:.0f} s",
+        f"cannot change the database: {in_flight} requests were still in flight after {IN_FLIGHT_SECONDS:.0f} s",
         f"trivet-agent proxy sessions web, on each node; then deploy to {label} again",
     )
 
 
-def log_of(page: Mapping[str, Any]) -> str:
+def log_for_page(page: Mapping[str, Any]) -> str:
     """Return the log that explains a failed page: nginx's for a missing or unreadable file, otherwise PHP's."""
     return "error" if page["status"] in (403, 404) else "php"
 
 
-def complaint(page: Mapping[str, Any], health_page: str | None) -> str | None:
+def page_problem(page: Mapping[str, Any], health_page: str | None) -> str | None:
     """Describe what is wrong with a page of a new instance, or return None.
 
     Args:

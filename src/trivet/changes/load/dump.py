@@ -116,7 +116,7 @@ class Dump:
         block, line = bytearray(), 1
         for part in self._reader:
             self._line = part.line
-            if text := self._rewritten(part):
+            if text := self._rewrite_part(part):
                 block += b"\n" * (part.line - line) + text
                 line = part.line + text.count(b"\n")
             if len(block) >= BLOCK_BYTES:
@@ -133,7 +133,7 @@ class Dump:
         remedy = "dump or copy it again; add --partial if you shortened it yourself"
         return InputError(f"{self._name} is truncated: {evidence}", remedy)
 
-    def _rewritten(self, part: Part) -> bytes:
+    def _rewrite_part(self, part: Part) -> bytes:
         if part.kind is Kind.DELIMITER:
             return part.text
         if part.kind is Kind.COMMENT:
@@ -146,7 +146,7 @@ class Dump:
             return b""
         if not part.delimiter:
             return self._last_statement(part)
-        text = self._insert(part.text) or self._statement(part.text)
+        text = self._rewrite_insert(part.text) or self._rewrite_statement(part.text)
         return text and text + part.delimiter
 
     def _check_message(self, message: str) -> None:
@@ -163,7 +163,7 @@ class Dump:
         """A script may omit its last delimiter, but a dump does not."""
         is_script = not self.summary.defines_tables and not self._markers.is_recognized
         if part.kind is Kind.STATEMENT and is_script and (part.text.endswith(b"\n") or not self.summary.statements):
-            text = self._statement(part.text)
+            text = self._rewrite_statement(part.text)
             if not self.summary.defines_tables:
                 return text and text + b"\n" + self._reader.delimiter
         elif self._partial:
@@ -171,7 +171,7 @@ class Dump:
             return b""
         raise self._truncated(f"it ends inside the statement that starts in line {part.line}")
 
-    def _insert(self, text: bytes) -> bytes:
+    def _rewrite_insert(self, text: bytes) -> bytes:
         """Rewrite a plain INSERT without tokenizing its rows. Return empty bytes for any other statement."""
         length, escapes = rows.head_length(text), self._reader.backslash_escapes
         if not length or not self._is_selected:
@@ -200,22 +200,22 @@ class Dump:
         has_columns_only = all(token.is_name or token.word in "(,)" for token in list(head)[after_name:])
         return head[last].word in ("VALUES", "VALUE") and after_name <= last and has_columns_only
 
-    def _statement(self, text: bytes) -> bytes:
+    def _rewrite_statement(self, text: bytes) -> bytes:
         statement = Statement(text, self._reader.backslash_escapes)
         if not len(statement) or self._is_for_the_old_server(statement):
             return b""
         keyword = statement[0].word
         if keyword == "SET":
             self._markers.see(text)
-            if not self._set(statement):
+            if not self._handle_set(statement):
                 return b""
         elif not self._is_selected:
             return b""
         elif keyword in ("COMMIT", "UNLOCK", "START") or (keyword == "BEGIN" and not statement.has(1, "NOT")):
             # UNLOCK TABLES commits.
             return b"" if self._one_transaction else b"COMMIT" if keyword == "UNLOCK" else text
-        elif keyword not in ("CREATE", "ALTER", "DROP") or not self._definition(statement):
-            self._other(statement)
+        elif keyword not in ("CREATE", "ALTER", "DROP") or not self._record_definition(statement):
+            self._record_other(statement)
         self.summary.statements += 1
         self.summary.changes.update(translate.collations(statement))
         self._learn_alias(statement)
@@ -257,7 +257,7 @@ class Dump:
         if is_counted:
             self.summary.changes[f"lines that name the database {name} left out"] += 1
 
-    def _set(self, statement: Statement) -> bool:
+    def _handle_set(self, statement: Statement) -> bool:
         """Track the SQL mode, and return whether to keep the statement."""
         # An assignment to a user variable has one `@`, and only reads a setting.
         starts = [1, *(index + 1 for index, token in enumerate(statement) if (token.word, token.depth) == (",", 0))]
@@ -275,7 +275,7 @@ class Dump:
                 return False
         return True
 
-    def _definition(self, statement: Statement) -> bool:
+    def _record_definition(self, statement: Statement) -> bool:
         """Record a ``CREATE``, ``ALTER`` or ``DROP``. Return True if its tables need no further analysis."""
         keyword, index = statement[0].word, statement.after(1, *_CREATE_OPTIONS)
         if statement.has(index, "DEFINER"):
@@ -291,11 +291,11 @@ class Dump:
             if first == index + 1:
                 # The scratch database is empty.
                 statement.replace(statement[index], f"{kind} IF EXISTS")
-            self._drop(statement, "TABLE" if is_table else kind, first)
+            self._record_drop(statement, "TABLE" if is_table else kind, first)
             return True
         name = self._defined_name(statement, first)
         if not is_table:
-            self._routine(statement, kind, name)
+            self._record_routine(statement, kind, name)
             return True
         if keyword == "CREATE" and not (statement.has(first - 1, "EXISTS") and name in self._remaining):
             self.summary.defines_tables = True
@@ -313,7 +313,7 @@ class Dump:
             self._name_database(database, is_counted=False)
         return name
 
-    def _drop(self, statement: Statement, kind: str, index: int) -> None:
+    def _record_drop(self, statement: Statement, kind: str, index: int) -> None:
         while True:
             name = self._defined_name(statement, index)
             self.summary.dropped.add((kind, name))
@@ -330,7 +330,7 @@ class Dump:
             if not statement.has(index - 1, ","):
                 return
 
-    def _routine(self, statement: Statement, kind: str, name: str) -> None:
+    def _record_routine(self, statement: Statement, kind: str, name: str) -> None:
         self.summary.mentioned |= self._remaining.intersection(token.value for token in statement if token.is_name)
         if kind == "VIEW":
             self.summary.views.add(name)
@@ -342,7 +342,7 @@ class Dump:
                 key = f"{database}.{table}" if database and database not in self._aliases else table
                 self.summary.trigger_writes.setdefault(key, self._line)
 
-    def _other(self, statement: Statement) -> None:
+    def _record_other(self, statement: Statement) -> None:
         """Lower the expected row counts for a statement whose effect on the tables is unknown."""
         keyword, summary = statement[0].word, self.summary
         words = {token.word for token in statement}

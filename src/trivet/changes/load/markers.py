@@ -20,7 +20,7 @@ _FORMATS = tuple(
 _SOURCE = re.compile(
     rb"(?m)^(?:-- Host: .* Database|-- Database|# Database| Source Schema +| ?Source Database +): `?([^`\s]+)`?\s*$"
 )
-LONGEST = 2000
+MAX_COMMENT_BYTES = 2000
 
 
 class Markers:
@@ -49,5 +49,5 @@ class Markers:
 
 def source_database(comment: bytes) -> str | None:
     """Return the dumped database's name if this header comment contains it."""
-    match = _SOURCE.search(comment[:LONGEST])
+    match = _SOURCE.search(comment[:MAX_COMMENT_BYTES])
     return match[1].decode(errors="replace") if match else None

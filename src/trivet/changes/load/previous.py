@@ -10,14 +10,21 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import Any
 
-from trivet.changes.sync.exchange import LONGEST_NAME, Contents, drop, exchange, make_empty, names_beside
+from trivet.changes.sync.exchange import (
+    MAX_NAME_LENGTH,
+    Contents,
+    drop,
+    exchange,
+    recreate_database,
+    swap_database_names,
+)
 from trivet.changes.sync.foreign_keys import split_keys
 from trivet.changes.sync.server import Machine, Server
 from trivet.changes.sync.target import Swap, TargetDatabase
 from trivet.errors import InputError
 from trivet.node.common.sql import identifier, literal
 from trivet.node.health import formats
-from trivet.signals import shielded
+from trivet.signals import defer_signals
 
 SUFFIX = "__previous"
 RECORD = "trivet_previous"
@@ -40,8 +47,8 @@ class Previous:
     size_bytes: int
 
 
-def name_of(database: str) -> str:
-    return database[: LONGEST_NAME - len(SUFFIX)] + SUFFIX
+def previous_name(database: str) -> str:
+    return database[: MAX_NAME_LENGTH - len(SUFFIX)] + SUFFIX
 
 
 def record(database: str, swap: Swap) -> str:
@@ -61,7 +68,7 @@ def record(database: str, swap: Swap) -> str:
 
 
 def find(machine: Machine, database: str) -> Previous | None:
-    server, name = Server(machine), name_of(database)
+    server, name = Server(machine), previous_name(database)
     source = f"information_schema.TABLES WHERE TABLE_SCHEMA = {literal(name)}"
     sizes = {table: int(size or 0) for table, size in server.rows("TABLE_NAME, DATA_LENGTH + INDEX_LENGTH", source)}
     if not sizes:
@@ -72,7 +79,7 @@ def find(machine: Machine, database: str) -> Previous | None:
 
 
 def remove(machine: Machine, database: str) -> None:
-    Server(machine).sql(drop(name_of(database)))
+    Server(machine).sql(drop(previous_name(database)))
 
 
 def restore(machine: Machine, database: str) -> None:
@@ -83,45 +90,47 @@ def restore(machine: Machine, database: str) -> None:
     """
     if (version := find(machine, database)) is None:
         raise InputError(f"{database} has no previous version: only `trivet db load` keeps one")
-    scratch = names_beside(database)[0]
+    scratch = swap_database_names(database)[0]
     target = TargetDatabase(machine, database, (version.database, scratch))
-    document = _document(target.server, version)
+    document = _read_record(target.server, version)
     live, replaced = target.contents(database), {*document["incoming"], *version.tables}
     leaving = replace(live, tables=tuple(name for name in live.tables if name in replaced))
-    with shielded():
+    with defer_signals():
         target.exchange(f"{target.drop_routines()}\n{document['definitions']}", leaving, version.tables)
-        script = _moving(target, scratch, version.database)
+        script = _move_tables_script(target, scratch, version.database)
         target.server.script(f"{script}{record(version.database, target.swap)}{drop(scratch)};")
 
 
 @contextmanager
 def set_aside(target: TargetDatabase) -> Iterator[None]:
     """Move the existing previous version aside during a swap, and drop it only if the swap succeeds."""
-    name, aside = name_of(target.name), names_beside(target.name)[1]
+    name, aside = previous_name(target.name), swap_database_names(target.name)[1]
     if not target.contents(name).tables:
         yield
         return
-    target.server.script(f"{make_empty(aside)};\n{_moving(target, name, aside)}")
+    target.server.script(f"{recreate_database(aside)};\n{_move_tables_script(target, name, aside)}")
     try:
         yield
     except BaseException:
         if not target.kept:
-            target.server.script(f"{make_empty(name)};\n{_moving(target, aside, name)}{drop(aside)};")
+            target.server.script(
+                f"{recreate_database(name)};\n{_move_tables_script(target, aside, name)}{drop(aside)};"
+            )
         raise
     target.server.sql(drop(aside))
 
 
-def _moving(target: TargetDatabase, source: str, to: str) -> str:
+def _move_tables_script(target: TargetDatabase, source: str, to: str) -> str:
     tables = target.contents(source).tables
     return exchange(to, Contents(), source, tables, source, split_keys(target.server, source, tables, to))
 
 
-def _document(server: Server, found: Previous) -> dict[str, Any]:
-    rows = server.rows("document", f"{identifier(found.database)}.{RECORD}") if found.replaced_at else [["{}"]]
+def _read_record(server: Server, version: Previous) -> dict[str, Any]:
+    rows = server.rows("document", f"{identifier(version.database)}.{RECORD}") if version.replaced_at else [["{}"]]
     try:
         document = dict(formats.PREVIOUS_DATABASE.checked(json.loads(rows[0][0])))
     except formats.LaterFormat as error:
-        raise InputError(f"{found.database}: {error}") from error
-    if "outgoing" not in document or set(document["outgoing"]) != set(found.tables):
-        raise InputError(f"{found.database} is incomplete, so it cannot be restored", "trivet restore --help")
+        raise InputError(f"{version.database}: {error}") from error
+    if "outgoing" not in document or set(document["outgoing"]) != set(version.tables):
+        raise InputError(f"{version.database} is incomplete, so it cannot be restored", "trivet restore --help")
     return document

@@ -13,7 +13,7 @@ MAX_HEAD_BYTES = 300_000
 
 _START = re.compile(rb"(?i)(?:INSERT|REPLACE)\b")
 _VALUES = re.compile(rb"(?i)VALUES?\s*(?=\()")
-_STEPS = bytes.maketrans(b"()", b"\x01\xff")
+_DEPTH_CHANGES = bytes.maketrans(b"()", b"\x01\xff")
 _NOT_PARENTHESES = bytes(set(range(256)) - set(b"()"))
 
 
@@ -37,4 +37,4 @@ def count_rows(values: bytes, backslash_escapes: bool) -> int | None:
         return None
     if any(word in rest.upper() for word in (b"DUPLICATE", b"SELECT", b"RETURNING")):
         return None
-    return countOf(accumulate(array("b", rest.translate(_STEPS, _NOT_PARENTHESES))), 0)
+    return countOf(accumulate(array("b", rest.translate(_DEPTH_CHANGES, _NOT_PARENTHESES))), 0)

@@ -13,13 +13,13 @@ from dataclasses import dataclass, replace
 from trivet.changes.load import previous, scratch, verify
 from trivet.changes.load.dump import Dump, Target
 from trivet.changes.load.plan import Plan
-from trivet.changes.sync.exchange import Contents, drop, names_beside
+from trivet.changes.sync.exchange import Contents, drop, swap_database_names
 from trivet.changes.sync.server import Machine
 from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import LeaseHeld, RemoteError, TrivetError
 from trivet.machines.app_access.application import ApplicationClient
 from trivet.node.common.sql import literal
-from trivet.signals import shielded
+from trivet.signals import defer_signals
 
 DUMP_SESSION = b"SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO', time_zone = '+00:00', foreign_key_checks = 0;\n"
 """The settings from mysqldump's header. NO_AUTO_VALUE_ON_ZERO preserves id 0 of Magento's admin store."""
@@ -79,7 +79,7 @@ class TableLoad:
     def run(self, plan: Plan, dump: Dump) -> Plan:
         """Load, verify and swap, and return the updated plan. On failure, the live database is unchanged."""
         name = self.connection.database
-        target = TargetDatabase(self.machine, name, (names_beside(name)[0], previous.name_of(name)))
+        target = TargetDatabase(self.machine, name, (swap_database_names(name)[0], previous.previous_name(name)))
         try:
             self.progress("loading into a scratch database")
             scratch.create(target, plan.placeholders)
@@ -93,7 +93,7 @@ class TableLoad:
                 definitions = scratch.take_definitions(target, plan.placeholders)
             self.check_lease()
             self.progress("swapping it with the live database")
-            with shielded():
+            with defer_signals():
                 with previous.set_aside(target):
                     self._swap(target, plan, loaded, definitions)
                 target.server.sql(drop(target.source))
@@ -119,7 +119,7 @@ class TableLoad:
         }
         problems = [
             *verify.missing_objects(target, target.source, plan.summary),
-            *verify.wrong_tables(target, plan.summary, plan.placeholders),
+            *verify.table_problems(target, plan.summary, plan.placeholders),
             *verify.broken_triggers(plan.summary, {*loaded.tables, *loaded.views}, databases),
         ]
         _require_none(plan, problems)
@@ -135,7 +135,7 @@ class TableLoad:
             self.connection.run(f"the triggers and views of {plan.name}", DUMP_SESSION, blocks, UNCHANGED)
             _require_none(plan, list(verify.missing_objects(target, target.name, plan.summary)))
         except BaseException:
-            target.take_back()
+            target.undo_swap()
             raise
 
 

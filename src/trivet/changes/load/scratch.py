@@ -8,7 +8,7 @@ import re
 from collections.abc import Collection, Iterator
 from contextlib import contextmanager
 
-from trivet.changes.sync.exchange import make_empty
+from trivet.changes.sync.exchange import recreate_database
 from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import RemoteError
 from trivet.node.common.sql import identifier, literal
@@ -26,7 +26,9 @@ def create(target: TargetDatabase, placeholders: Collection[str]) -> None:
         f"CREATE TABLE {scratch}.{identifier(name)} AS SELECT * FROM {live}.{identifier(name)} LIMIT 0"
         for name in sorted(placeholders)
     ]
-    target.server.sql("; ".join([make_empty(target.source), f"ALTER DATABASE {scratch} COLLATE {collation}", *copies]))
+    target.server.sql(
+        "; ".join([recreate_database(target.source), f"ALTER DATABASE {scratch} COLLATE {collation}", *copies])
+    )
 
 
 @contextmanager

@@ -9,7 +9,7 @@ from trivet.changes.load.dump import Summary
 from trivet.changes.sync.schema import broken_views
 from trivet.changes.sync.target import TargetDatabase
 from trivet.node.common.sql import identifier, literal
-from trivet.node.services.database.tables import ALL
+from trivet.node.services.database.tables import MOVABLE_TABLES
 
 MEMORY = "MEMORY"
 """Magento's indexers use this engine. The rows are temporary and are not replicated."""
@@ -28,10 +28,10 @@ def missing_objects(target: TargetDatabase, database: str, summary: Summary) -> 
         yield f"the view {name} refers to something that does not exist"
 
 
-def wrong_tables(target: TargetDatabase, summary: Summary, placeholders: Collection[str]) -> Iterator[str]:
+def table_problems(target: TargetDatabase, summary: Summary, placeholders: Collection[str]) -> Iterator[str]:
     """Describe each table of the scratch database that would not be replicated or lacks rows."""
     counts = {}
-    source = f"information_schema.TABLES WHERE TABLE_SCHEMA = {literal(target.source)} AND {ALL}"
+    source = f"information_schema.TABLES WHERE TABLE_SCHEMA = {literal(target.source)} AND {MOVABLE_TABLES}"
     for name, engine, kind in target.server.rows("TABLE_NAME, ENGINE, TABLE_TYPE", source):
         if engine not in ("InnoDB", MEMORY):
             yield f"the table {name} uses the engine {engine}, which Galera does not replicate"

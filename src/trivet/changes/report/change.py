@@ -25,9 +25,9 @@ EVENTS: Mapping[str, str] = {
     "note": "note",
 }
 # Larger than any valid time or size in a journal. Comparing with it also rejects NaN.
-_BEYOND_ALL_NUMBERS = 1e15
+_MAX_NUMBER = 1e15
 # Entry kinds that are shown as steps, health reports or the header, not as events.
-_TOLD_ELSEWHERE = frozenset({"plan", "snapshot", "begin", "end", "done"})
+_NON_EVENT_KINDS = frozenset({"plan", "snapshot", "begin", "end", "done"})
 
 
 class Outcome(StrEnum):
@@ -93,7 +93,7 @@ class PlannedStep:
 
 
 @dataclass(frozen=True, slots=True)
-class FoundState:
+class RecordedFinding:
     """A health finding as recorded in the journal."""
 
     service: str
@@ -118,7 +118,7 @@ class Snapshot:
 
     at: float
     state: str
-    findings: tuple[FoundState, ...]
+    findings: tuple[RecordedFinding, ...]
     nodes: dict[str, NodeFacts]
 
     @property
@@ -192,7 +192,7 @@ class Change:
 
 def read_change(lines: Sequence[Line]) -> Change:
     """Parse journal entries. Never raises: unknown kinds become events, and missing values stay empty."""
-    timed = list(_timed(lines))
+    timed = list(_with_timestamps(lines))
     plan = _latest_plan(lines)
     change = _mapping(plan.get("change"))
     first, last = (timed[0][0], timed[-1][0]) if timed else (None, None)
@@ -224,7 +224,7 @@ def read_change(lines: Sequence[Line]) -> Change:
     )
 
 
-def _timed(lines: Sequence[Line]) -> Iterator[tuple[float, Line]]:
+def _with_timestamps(lines: Sequence[Line]) -> Iterator[tuple[float, Line]]:
     """Yield each entry with its timestamp; an entry without one inherits that of the previous entry."""
     timestamp = next((at for line in lines if (at := _number(line.get("at"))) is not None), 0.0)
     for line in lines:
@@ -242,7 +242,7 @@ def _attempts(timed: Sequence[tuple[float, Line]]) -> tuple[Attempt, ...]:
     attempts: list[Attempt] = []
     open_steps: dict[tuple[str, str], int] = {}
     for at, line in timed:
-        for key in _subjects(line):
+        for key in _node_steps(line):
             match line.get("kind"):
                 case "begin":
                     open_steps[key] = len(attempts)
@@ -251,7 +251,7 @@ def _attempts(timed: Sequence[tuple[float, Line]]) -> tuple[Attempt, ...]:
                     position = open_steps.pop(key, None)
                     # The start entry is missing if the head of the journal was lost.
                     started = None if position is None else attempts[position].began
-                    attempt = _ended(key, at, line, started)
+                    attempt = _finished_attempt(key, at, line, started)
                     if position is None:
                         attempts.append(attempt)
                     else:
@@ -259,16 +259,16 @@ def _attempts(timed: Sequence[tuple[float, Line]]) -> tuple[Attempt, ...]:
     return tuple(attempts)
 
 
-def _subjects(line: Line) -> list[tuple[str, str]]:
+def _node_steps(line: Line) -> list[tuple[str, str]]:
     """Return (node, step) for each node that an entry refers to."""
     names = [_text(name) for name in _list(line.get("nodes"))] or [_text(line.get("node"))]
     return [(name, _text(line.get("step"))) for name in names]
 
 
-def _ended(key: tuple[str, str], at: float, line: Line, began: float | None) -> Attempt:
+def _finished_attempt(key: tuple[str, str], at: float, line: Line, started: float | None) -> Attempt:
     """Build a finished attempt. If its start entry is missing, derive the start time from its duration."""
     seconds = _number(line.get("seconds"))
-    start = at - (seconds or 0.0) if began is None else began
+    start = at - (seconds or 0.0) if started is None else started
     failed = line.get("kind") == "failed"
     return Attempt(
         *key,
@@ -283,7 +283,7 @@ def _ended(key: tuple[str, str], at: float, line: Line, began: float | None) -> 
 def _events(timed: Sequence[tuple[float, Line]]) -> Iterator[Event]:
     for at, line in timed:
         kind = _text(line.get("kind"))
-        if kind in _TOLD_ELSEWHERE:
+        if kind in _NON_EVENT_KINDS:
             continue
         yield Event(at, EVENTS.get(kind, kind or "unknown entry"), _optional_text(line.get("node")), _event_text(line))
 
@@ -312,7 +312,7 @@ def _snapshots(timed: Sequence[tuple[float, Line]], when: str) -> Iterator[Snaps
     for at, line in timed:
         if line.get("kind") == "snapshot" and line.get("when") == when:
             findings = tuple(
-                FoundState(
+                RecordedFinding(
                     _text(item.get("service")),
                     _optional_text(item.get("node")),
                     _text(item.get("state")),
@@ -391,6 +391,6 @@ def _whole_number(value: object) -> int | None:
 
 
 def _number(value: object) -> float | None:
-    if isinstance(value, bool) or not isinstance(value, int | float) or not abs(value) < _BEYOND_ALL_NUMBERS:
+    if isinstance(value, bool) or not isinstance(value, int | float) or not abs(value) < _MAX_NUMBER:
         return None
     return float(value)

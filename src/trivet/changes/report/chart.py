@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from trivet.changes.report.change import Attempt, Change, Ending
 from trivet.changes.report.formatting import clock, count, duration, latency
-from trivet.changes.report.measured import Measured, Point, points
+from trivet.changes.report.measured import Measurement, Point, timeline_points
 from trivet.changes.report.scales import (
     LinearScale,
     LogScale,
@@ -31,10 +31,10 @@ _FLAG_ROWS = 3
 _THROUGHPUT_HEIGHT = 84.0
 _LATENCY_HEIGHT = 128.0
 _FAILURES_HEIGHT = 22.0
-_CHARACTER = 6.6
+_CHARACTER_WIDTH = 6.6
 """A generous estimate of one character's width, since the text is not measured."""
-_LEAST_WIDTH = 1.5
-_CUT_OFF_WIDTH = 16.0
+_MIN_WIDTH = 1.5
+_INTERRUPTED_WIDTH = 16.0
 
 # The color group of each step: the node is being drained, is out of service, or is returning to service.
 FAMILIES: Mapping[str, str] = {
@@ -95,7 +95,7 @@ class Lane:
 
 
 @dataclass(frozen=True, slots=True)
-class Flag:
+class EventMarker:
     """An event marker: a vertical line with a label above it."""
 
     x: float
@@ -185,7 +185,7 @@ class Chart:
     height: float
     lanes_top: float
     lanes: tuple[Lane, ...]
-    flags: tuple[Flag, ...]
+    flags: tuple[EventMarker, ...]
     curves: Curves | None
     folds: tuple[Blank, ...]
     ticks: tuple[Tick, ...]
@@ -194,10 +194,10 @@ class Chart:
     """The legend: step, family and shade."""
 
 
-def draw(change: Change, measured: Measured | None) -> Chart:
+def draw(change: Change, measured: Measurement | None) -> Chart:
     """Lay out the chart of a change, including the probe's curves if a probe ran."""
-    scale = time_scale(_active(change, measured), LEFT, RIGHT)
-    flags, lanes_top = _flags(change, scale)
+    scale = time_scale(_active_spans(change, measured), LEFT, RIGHT)
+    flags, lanes_top = _event_markers(change, scale)
     shades = _shades(change.step_names)
     lanes = tuple(
         _lane(change, name, lanes_top + number * LANE_HEIGHT, scale, shades)
@@ -219,7 +219,7 @@ def draw(change: Change, measured: Measured | None) -> Chart:
     )
 
 
-def _active(change: Change, measured: Measured | None) -> Iterable[tuple[float, float]]:
+def _active_spans(change: Change, measured: Measurement | None) -> Iterable[tuple[float, float]]:
     for item in change.attempts:
         yield item.began, item.began if item.ended is None else item.ended
     for event in change.events:
@@ -250,30 +250,32 @@ def _lane(change: Change, name: str, y: float, scale: TimeScale, shades: Mapping
         _block(item, None if after is None else scale.x(after.began), top, scale, shades[item.step])
         for item, after in zip(attempts, following, strict=False)
     )
-    return Lane(name, shortened(name, LEFT - 12), y, blocks)
+    return Lane(name, truncate(name, LEFT - 12), y, blocks)
 
 
-def _block(item: Attempt, room: float | None, y: float, scale: TimeScale, shade: tuple[str, int]) -> Block:
-    left = scale.x(item.began)
-    step = labels.label(item.step)
-    if item.ended is None:
+def _block(attempt: Attempt, next_x: float | None, y: float, scale: TimeScale, shade: tuple[str, int]) -> Block:
+    left = scale.x(attempt.began)
+    step = labels.label(attempt.step)
+    if attempt.ended is None:
         # The end time is unknown, so draw a short bar that does not overlap the next one.
-        width = min(_CUT_OFF_WIDTH, (RIGHT if room is None else room) - left)
-        title = f"{item.node}: {step}, started {clock(item.began)} UTC, interrupted: the journal records no end"
+        width = min(_INTERRUPTED_WIDTH, (RIGHT if next_x is None else next_x) - left)
+        title = f"{attempt.node}: {step}, started {clock(attempt.began)} UTC, interrupted: the journal records no end"
     else:
-        width = scale.x(item.ended) - left
-        title = f"{item.node}: {step}, {duration(item.seconds)}, {clock(item.began)}–{clock(item.ended)} UTC"
-    if item.ending is Ending.FAILED:
-        title += f", failed: {item.error or 'no reason recorded'}"
-    width = max(_LEAST_WIDTH, width)
-    label = step if len(step) * _CHARACTER + 8 <= width else ""
-    longer = f"{step} {duration(item.seconds)}"
-    if item.seconds is not None and len(longer) * _CHARACTER + 8 <= width:
+        width = scale.x(attempt.ended) - left
+        title = (
+            f"{attempt.node}: {step}, {duration(attempt.seconds)}, {clock(attempt.began)}–{clock(attempt.ended)} UTC"
+        )
+    if attempt.ending is Ending.FAILED:
+        title += f", failed: {attempt.error or 'no reason recorded'}"
+    width = max(_MIN_WIDTH, width)
+    label = step if len(step) * _CHARACTER_WIDTH + 8 <= width else ""
+    longer = f"{step} {duration(attempt.seconds)}"
+    if attempt.seconds is not None and len(longer) * _CHARACTER_WIDTH + 8 <= width:
         label = longer
-    return Block(left, y, width, *shade, ending=item.ending.value.replace(" ", "-"), label=label, title=title)
+    return Block(left, y, width, *shade, ending=attempt.ending.value.replace(" ", "-"), label=label, title=title)
 
 
-def _flags(change: Change, scale: TimeScale) -> tuple[tuple[Flag, ...], float]:
+def _event_markers(change: Change, scale: TimeScale) -> tuple[tuple[EventMarker, ...], float]:
     """Return the event markers, and the y position at which the lanes start below them."""
     shown = sorted((event for event in change.events if event.kind in _TONES), key=lambda event: event.at)
     # Show a failed step and the halt that follows it as one marker.
@@ -281,11 +283,11 @@ def _flags(change: Change, scale: TimeScale) -> tuple[tuple[Flag, ...], float]:
     shown = [event for event in shown if event.kind != "failed" or not any(0 <= at - event.at < 5 for at in halts)]
     spans = []
     for event in shown:
-        x, width = scale.x(event.at), len(event.kind) * _CHARACTER + 14
+        x, width = scale.x(event.at), len(event.kind) * _CHARACTER_WIDTH + 14
         spans.append((x, "start", x, x + width) if x + width <= WIDTH else (x, "end", x - width, x))
     rows = place_labels([(left, right) for _, _, left, right in spans], _FLAG_ROWS)
     flags = tuple(
-        Flag(
+        EventMarker(
             x=x,
             y=row * FLAG_HEIGHT,
             anchor=anchor,
@@ -298,8 +300,8 @@ def _flags(change: Change, scale: TimeScale) -> tuple[tuple[Flag, ...], float]:
     return flags, (max(rows) + 1) * FLAG_HEIGHT + 6 if rows else 4.0
 
 
-def _curves(measured: Measured, scale: TimeScale, top: float) -> Curves:
-    samples = points(measured)
+def _curves(measured: Measurement, scale: TimeScale, top: float) -> Curves:
+    samples = timeline_points(measured)
     per_point = max(1, round(samples[0].seconds)) if samples else 1
     throughput_top = top + 40
     latency_top = throughput_top + _THROUGHPUT_HEIGHT + 34
@@ -329,14 +331,14 @@ def _curves(measured: Measured, scale: TimeScale, top: float) -> Curves:
     )
 
 
-def _unmeasured(began: float, ended: float) -> tuple[Blank, ...]:
-    spans = ((LEFT, began), (ended, RIGHT))
+def _unmeasured(start_x: float, end_x: float) -> tuple[Blank, ...]:
+    spans = ((LEFT, start_x), (end_x, RIGHT))
     text = "not measured"
     title = "the probe did not run here: availability was not measured"
     return tuple(
-        Blank(left, right - left, title, text if len(text) * _CHARACTER < right - left else "")
+        Blank(left, right - left, title, text if len(text) * _CHARACTER_WIDTH < right - left else "")
         for left, right in spans
-        if right - left > _LEAST_WIDTH
+        if right - left > _MIN_WIDTH
     )
 
 
@@ -347,27 +349,29 @@ def _stacked(point: Point) -> tuple[float, float | None]:
 
 
 def _area(
-    seen: Sequence[Point],
+    samples: Sequence[Point],
     scale: TimeScale,
     values: LinearScale,
-    of: Callable[[Point], tuple[float, float | None]],
+    value_of: Callable[[Point], tuple[float, float | None]],
 ) -> str:
     """Return a path with one column per point between a lower and an upper value; skip points with no upper value."""
     path = []
-    for point in seen:
-        low, high = of(point)
+    for point in samples:
+        low, high = value_of(point)
         if high is not None:
             left, right = scale.x(point.at), scale.x(point.at + point.seconds)
             path.append(f"M{left:.1f} {values.y(low):.1f}V{values.y(high):.1f}H{right:.1f}V{values.y(low):.1f}Z")
     return "".join(path)
 
 
-def _line(seen: Sequence[Point], scale: TimeScale, values: LogScale, of: Callable[[Point], float | None]) -> str:
+def _line(
+    samples: Sequence[Point], scale: TimeScale, values: LogScale, value_of: Callable[[Point], float | None]
+) -> str:
     """Return a path through the centers of the points, with gaps where data is missing."""
     path = []
     last: Point | None = None
-    for point in seen:
-        value = of(point)
+    for point in samples:
+        value = value_of(point)
         if value is None:
             last = None
             continue
@@ -383,9 +387,9 @@ def _middle(point: Point) -> float:
     return point.at + point.seconds / 2
 
 
-def _marks(measured: Measured, seen: Sequence[Point], scale: TimeScale) -> tuple[Mark, ...]:
+def _marks(measured: Measurement, samples: Sequence[Point], scale: TimeScale) -> tuple[Mark, ...]:
     """Mark the failed requests in the timeline, and the lost orders that were detected afterwards."""
-    marks = [_mark(scale, point.at, point.at + point.seconds, point.failures) for point in seen if point.failures]
+    marks = [_mark(scale, point.at, point.at + point.seconds, point.failures) for point in samples if point.failures]
     failed_seconds = {second.second for second in measured.report.timeline if second.failures}
     late: dict[int, int] = {}
     for failure in measured.report.failures:
@@ -400,14 +404,14 @@ def _mark(scale: TimeScale, since: float, until: float, failed: int) -> Mark:
     return Mark(left, max(2.5, scale.x(until) - left), f"{clock(since)} UTC: {count(failed)} failed")
 
 
-def _phases(measured: Measured, scale: TimeScale) -> tuple[Phase, ...]:
+def _phases(measured: Measurement, scale: TimeScale) -> tuple[Phase, ...]:
     marks = measured.report.marks
     ends = [*(mark.at for mark in marks[1:]), measured.report.seconds]
     phases = []
     for number, (mark, end) in enumerate(zip(marks, ends, strict=True)):
         left, right = scale.x(measured.began + mark.at), scale.x(measured.began + end)
         first, last = number == 0, number == len(marks) - 1
-        fits = len(mark.phase) * _CHARACTER <= right - left
+        fits = len(mark.phase) * _CHARACTER_WIDTH <= right - left
         anchor = "middle" if fits else "start" if first else "end" if last else "none"
         label_x = {"middle": (left + right) / 2, "start": left, "end": right, "none": left}[anchor]
         phases.append(Phase(left, max(0.0, right - left), mark.phase, label_x, anchor, number % 2 == 1))
@@ -424,7 +428,7 @@ def _fold(left: float, right: float, seconds: float) -> Blank:
     return Blank(left, right - left, f"{duration(seconds)} without journal entries or probe data", duration(seconds))
 
 
-def shortened(text: str, width: float) -> str:
+def truncate(text: str, width: float) -> str:
     """Truncate a text with an ellipsis to fit into `width`."""
-    max_length = max(1, int(width / _CHARACTER))
+    max_length = max(1, int(width / _CHARACTER_WIDTH))
     return text if len(text) <= max_length else text[: max_length - 1] + "…"

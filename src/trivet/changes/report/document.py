@@ -24,20 +24,20 @@ from dataclasses import asdict
 from typing import Any
 
 from trivet.changes.report.change import Change, Outcome
-from trivet.changes.report.formatting import answer
-from trivet.changes.report.measured import Measured
+from trivet.changes.report.formatting import headline
+from trivet.changes.report.measured import Measurement
 from trivet.version import trivet_version
 
 FORMAT = 1
 
 
-def document(change: Change, measured: Measured | None) -> dict[str, Any]:
+def build_document(change: Change, measured: Measurement | None) -> dict[str, Any]:
     """Return the report as JSON-serializable data."""
     return {
         "format": FORMAT,
         "trivet": trivet_version(),
-        "answer": asdict(answer(change, measured)),
-        "ok": _ok(change, measured),
+        "answer": asdict(headline(change, measured)),
+        "ok": _is_ok(change, measured),
         "change": {**asdict(change), "finished_nodes": list(change.finished_nodes)},
         "probe": None if measured is None else measured.report.to_json(),
         "measured": None
@@ -46,7 +46,7 @@ def document(change: Change, measured: Measured | None) -> dict[str, Any]:
     }
 
 
-def _ok(change: Change, measured: Measured | None) -> bool:
+def _is_ok(change: Change, measured: Measurement | None) -> bool:
     healthy = change.after is not None and change.after.healthy
     available = measured is None or (measured.report.ok and measured.whole)
     return change.outcome is Outcome.DONE and healthy and available

@@ -9,18 +9,18 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 
 from trivet.changes.report.change import Attempt, Change, Ending, Outcome
-from trivet.changes.report.measured import Measured
+from trivet.changes.report.measured import Measurement
 from trivet.model.labels import label
 from trivet.probe.report import Orders
 
 UNKNOWN = "–"
-_LONGEST_REASON = 200
+_MAX_REASON_LENGTH = 200
 _NUMBERS = ("no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten")
 
 GOOD, WARNING, BAD = "good", "warning", "bad"
 
 # Singular and plural verb phrase by kind of change. Other kinds are described by their summary.
-_DEEDS: Mapping[str, tuple[str, str]] = {
+_VERB_PHRASES: Mapping[str, tuple[str, str]] = {
     "resize": ("went", "went"),
     "restart": ("was restarted", "were restarted"),
     "patch": ("had its packages updated", "had their packages updated"),
@@ -33,7 +33,7 @@ _DEEDS: Mapping[str, tuple[str, str]] = {
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class Headline:
     """The first line of a report; `tone` is good, warning or bad."""
 
     text: str
@@ -95,41 +95,41 @@ def nodes(number: int, kind: str = "") -> str:
     return f"{_in_words(number)} {kind}{' ' if kind else ''}{'node' if number == 1 else 'nodes'}"
 
 
-def answer(change: Change, measured: Measured | None) -> Answer:
+def headline(change: Change, measured: Measurement | None) -> Headline:
     """Summarize the result of a change in one line."""
-    unhealthy_state = _not_healthy_after(change)
+    unhealthy_state = _unhealthy_state(change)
     if change.outcome is Outcome.DONE:
-        text, tone = _done_answer(change, measured)
+        text, tone = _done_headline(change, measured)
         if unhealthy_state:
             text, tone = (
                 f"{text[:-1]}, but {change.environment or 'the environment'} was {unhealthy_state} afterwards.",
                 BAD,
             )
-        return Answer(text, tone)
-    text = f"{_unfinished_text(change)} {_capital(_availability(measured))}."
-    return Answer(text, BAD if change.outcome is Outcome.HALTED else _worse(WARNING, _tone(measured)))
+        return Headline(text, tone)
+    text = f"{_unfinished_text(change)} {_capitalize(_availability(measured))}."
+    return Headline(text, BAD if change.outcome is Outcome.HALTED else _worse(WARNING, _tone(measured)))
 
 
-def deed(change: Change, number: int) -> str:
+def describe_change(change: Change, number: int) -> str:
     """Describe what happened to ``number`` nodes: "three nodes went from size 6 to 12"."""
-    if change.kind not in _DEEDS:
+    if change.kind not in _VERB_PHRASES:
         return f"{nodes(number)} went through {change.summary or change.kind or 'a change'}"
-    verb = _DEEDS[change.kind][number != 1]
-    return f"{nodes(number, _what(change))} {verb}{_sizes(change)}{_numbers(change)}"
+    verb = _VERB_PHRASES[change.kind][number != 1]
+    return f"{nodes(number, _node_kind(change))} {verb}{_sizes(change)}{_web_node_counts(change)}"
 
 
-def orders(found: Orders) -> tuple[str, str]:
+def describe_orders(result: Orders) -> tuple[str, str]:
     """Return a tone and a phrase that compare the workload's acknowledged orders with those found afterwards."""
-    if not found.acknowledged:
+    if not result.acknowledged:
         return WARNING, "none was acknowledged"
-    if found.missing or found.duplicates:
-        return BAD, f"{count(found.missing)} missing, {count(found.duplicates)} duplicated"
-    if not found.verified:
+    if result.missing or result.duplicates:
+        return BAD, f"{count(result.missing)} missing, {count(result.duplicates)} duplicated"
+    if not result.verified:
         return WARNING, "not verified on every node"
     return GOOD, "acknowledged and found once on every node"
 
 
-def coverage(measured: Measured) -> str | None:
+def coverage_warning(measured: Measurement) -> str | None:
     """Return a warning if the probe covered only part of the change, otherwise None."""
     if measured.whole or measured.share is None:
         return None
@@ -141,19 +141,19 @@ def coverage(measured: Measured) -> str | None:
     )
 
 
-def _done_answer(change: Change, measured: Measured | None) -> tuple[str, str]:
+def _done_headline(change: Change, measured: Measurement | None) -> tuple[str, str]:
     runs = f" and {_in_words(change.runs)} runs" if change.runs > 1 else ""
-    happened = f"{deed(change, len(change.node_names))} in {duration(change.seconds)}{runs}"
+    happened = f"{describe_change(change, len(change.node_names))} in {duration(change.seconds)}{runs}"
     if measured is None:
-        return f"{_capital(happened)}; availability was not measured.", WARNING
-    return f"{_capital(_availability(measured))}{'' if measured.whole else ','} while {happened}.", _tone(measured)
+        return f"{_capitalize(happened)}; availability was not measured.", WARNING
+    return f"{_capitalize(_availability(measured))}{'' if measured.whole else ','} while {happened}.", _tone(measured)
 
 
 def _unfinished_text(change: Change) -> str:
     after = f" after {duration(change.seconds)}" if change.seconds else ""
     total = len(change.node_names)
     finished = len(change.finished_nodes)
-    of_all = f"{_in_words(finished) if finished else 'none'} of {nodes(total, _what(change))}"
+    of_all = f"{_in_words(finished) if finished else 'none'} of {nodes(total, _node_kind(change))}"
     done = f"{of_all} {'was' if finished < 2 else 'were'} done."
     if not total:
         done = "no node was changed."
@@ -169,25 +169,25 @@ def _unfinished_text(change: Change) -> str:
     if not change.events and not change.attempts and change.began is None:
         return "No information about this change: its journal is empty."
     interrupted = next((item for item in reversed(change.attempts) if item.ending is Ending.CUT_OFF), None)
-    return f"Not finished: the journal ends{_at(change, interrupted)}{after}; {done}"
+    return f"Not finished: the journal ends{_location(change, interrupted)}{after}; {done}"
 
 
 def _reason(change: Change) -> str:
     failed = next((item for item in reversed(change.attempts) if item.ending is Ending.FAILED), None)
     if failed is not None:
-        return f"{_at(change, failed)}: {_first_line(failed.error or 'no reason recorded')}"
+        return f"{_location(change, failed)}: {_first_line(failed.error or 'no reason recorded')}"
     halts = [event.text for event in change.events if event.kind == "halted" and event.text]
     return f": {_first_line(halts[-1])}" if halts else ""
 
 
-def _at(change: Change, attempt: Attempt | None) -> str:
+def _location(change: Change, attempt: Attempt | None) -> str:
     if attempt is None:
         return " between two steps"
     together = [item.node for item in change.attempts if (item.step, item.began) == (attempt.step, attempt.began)]
     return f" at {', '.join(together)}, step {label(attempt.step)}"
 
 
-def _availability(measured: Measured | None) -> str:
+def _availability(measured: Measurement | None) -> str:
     if measured is None:
         return "availability was not measured"
     during, order_result = measured.during, measured.report.orders
@@ -200,15 +200,15 @@ def _availability(measured: Measured | None) -> str:
         parts.append(f"{count(measured.failed_outside)} more before or after it")
     if measured.report.unfinished:
         parts.append(f"{count(measured.report.unfinished)} were interrupted")
-    if order_result and order_result.acknowledged and orders(order_result)[0] != GOOD:
-        parts.append(f"{measured.report.contract.orders}: {orders(order_result)[1]}")
+    if order_result and order_result.acknowledged and describe_orders(order_result)[0] != GOOD:
+        parts.append(f"{measured.report.contract.orders}: {describe_orders(order_result)[1]}")
     text = parts[0] + (f" ({', '.join(parts[1:])})" if parts[1:] else "")
     if measured.whole or measured.share is None:
         return text
     return f"{text} in the {percent(measured.share)} of the time that the probe covered"
 
 
-def _tone(measured: Measured | None) -> str:
+def _tone(measured: Measurement | None) -> str:
     if measured is None:
         return WARNING
     report = measured.report
@@ -221,7 +221,7 @@ def _worse(one: str, other: str) -> str:
     return max(one, other, key=(GOOD, WARNING, BAD).index)
 
 
-def _not_healthy_after(change: Change) -> str | None:
+def _unhealthy_state(change: Change) -> str | None:
     after = change.after
     return None if after is None or after.healthy else after.state or "in an unknown state"
 
@@ -233,24 +233,24 @@ def _sizes(change: Change) -> str:
     return f" from size {before} to {after}" if before is not None else f" to size {after}"
 
 
-def _numbers(change: Change) -> str:
+def _web_node_counts(change: Change) -> str:
     if change.web_nodes_before is None or change.web_nodes_after is None:
         return ""
     return f" ({change.web_nodes_before} before, {change.web_nodes_after} after)"
 
 
-def _what(change: Change) -> str:
+def _node_kind(change: Change) -> str:
     return "" if change.web_nodes_after is None else "web"
 
 
 def _first_line(text: str) -> str:
     line = next((line.strip() for line in text.splitlines() if line.strip()), "")
-    return line if len(line) <= _LONGEST_REASON else line[:_LONGEST_REASON].rstrip() + " …"
+    return line if len(line) <= _MAX_REASON_LENGTH else line[:_MAX_REASON_LENGTH].rstrip() + " …"
 
 
 def _in_words(number: int) -> str:
     return _NUMBERS[number] if number < len(_NUMBERS) else str(number)
 
 
-def _capital(text: str) -> str:
+def _capitalize(text: str) -> str:
     return text[:1].upper() + text[1:]

@@ -8,14 +8,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
-from trivet.probe.report import Figures, ProbeReport, Second
+from trivet.probe.report import ProbeReport, RequestStats, Second
 
 # The phases that `trivet.api` marks.
 BEFORE, DURING = "before", "during"
 # The probe and the journal round their times, and the phase starts slightly before the first step.
 _CLOCK_TOLERANCE_SECONDS = 2.0
 # A shorter interval has too few requests to compute a rate.
-_LEAST_PART_OF_A_SECOND = 0.5
+_MIN_INTERVAL_SECONDS = 0.5
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +37,7 @@ class Point:
 
 
 @dataclass(frozen=True, slots=True)
-class Measured:
+class Measurement:
     """A probe report with its start and end in epoch seconds.
 
     `share` is the fraction of the change that it covered; None if the change has no steps.
@@ -49,12 +49,12 @@ class Measured:
     share: float | None
 
     @property
-    def during(self) -> Figures:
+    def during(self) -> RequestStats:
         """Statistics for the requests scheduled during the change; for all requests if that phase is not marked."""
         return self.report.phases.get(DURING, self.report.total)
 
     @property
-    def before(self) -> Figures | None:
+    def before(self) -> RequestStats | None:
         """Statistics for the requests before the change, as a baseline."""
         return self.report.phases.get(BEFORE)
 
@@ -69,47 +69,47 @@ class Measured:
         return self.share is None or self.share >= 1
 
 
-def measure(report: ProbeReport, window: tuple[float, float] | None) -> Measured:
+def measure(report: ProbeReport, window: tuple[float, float] | None) -> Measurement:
     """Align a probe report with ``window``, the start and end of the change's steps in epoch seconds."""
     started = datetime.fromisoformat(report.started)
     start_time = (started if started.tzinfo else started.replace(tzinfo=UTC)).timestamp()
-    return Measured(
+    return Measurement(
         report, start_time, start_time + report.seconds, _share(start_time, start_time + report.seconds, window)
     )
 
 
-def _share(began: float, ended: float, window: tuple[float, float] | None) -> float | None:
+def _share(start_time: float, ended: float, window: tuple[float, float] | None) -> float | None:
     if window is None:
         return None
     since, until = window
-    missed = max(0.0, began - since) + max(0.0, until - ended)
+    missed = max(0.0, start_time - since) + max(0.0, until - ended)
     if missed <= _CLOCK_TOLERANCE_SECONDS:
         return 1.0
     return max(0.0, 1 - missed / (until - since)) if until - since > missed else 0.0
 
 
-def answered(figures: Figures) -> int:
+def count_successes(stats: RequestStats) -> int:
     """Return the number of successful requests. A loss that is detected afterwards counts as a failure."""
-    return max(0, figures.requests - figures.failures)
+    return max(0, stats.requests - stats.failures)
 
 
-def points(measured: Measured, most: int = 900) -> tuple[Point, ...]:
+def timeline_points(measured: Measurement, max_points: int = 900) -> tuple[Point, ...]:
     """Group the timeline into at most about `max_points` intervals of equal, whole seconds."""
-    width = max(1, math.ceil(measured.report.seconds / most))
+    width = max(1, math.ceil(measured.report.seconds / max_points))
     bins: dict[int, list[Second]] = {}
     for second in measured.report.timeline:
         bins.setdefault(second.second // width, []).append(second)
     return tuple(_point(measured, number * width, width, bins[number]) for number in sorted(bins))
 
 
-def _point(measured: Measured, since: int, width: int, seconds: Sequence[Second]) -> Point:
+def _point(measured: Measurement, since: int, width: int, seconds: Sequence[Second]) -> Point:
     requests = sum(second.requests for second in seconds)
     failures = sum(second.failures for second in seconds)
     with_responses = [second for second in seconds if second.requests > second.failures]
     medians = sorted(second.p50_ms for second in with_responses)
     length = min(float(width), measured.report.seconds - since)
     # The load may end partway through a second; a rate for that fraction could look like an outage.
-    has_rate = length >= _LEAST_PART_OF_A_SECOND
+    has_rate = length >= _MIN_INTERVAL_SECONDS
     return Point(
         at=measured.began + since,
         seconds=max(length, 0.0),

@@ -11,14 +11,14 @@ from jinja2 import Environment, PackageLoader, StrictUndefined
 
 from trivet.changes.report import chart, formatting, tables
 from trivet.changes.report.change import Change, Ending
-from trivet.changes.report.measured import Measured
+from trivet.changes.report.measured import Measurement
 from trivet.model.labels import label
 from trivet.version import trivet_version
 
 
-def render(change: Change, measured: Measured | None) -> str:
+def render(change: Change, measured: Measurement | None) -> str:
     """Return the HTML page. All text from the journal or the probe is escaped."""
-    return _templates().get_template("page.html.j2").render(_values(change, measured))
+    return _templates().get_template("page.html.j2").render(_template_values(change, measured))
 
 
 def render_chart(change: Change, now: float | None = None) -> str:
@@ -64,26 +64,26 @@ def _templates() -> Environment:
     return environment
 
 
-def _values(change: Change, measured: Measured | None) -> dict[str, Any]:
+def _template_values(change: Change, measured: Measurement | None) -> dict[str, Any]:
     names, rows = tables.differences(change)
     drawing = chart.draw(change, measured)
     return {
         "change": change,
         "measured": measured,
         "probe": measured.report if measured else None,
-        "answer": formatting.answer(change, measured),
-        "coverage": formatting.coverage(measured) if measured else None,
+        "answer": formatting.headline(change, measured),
+        "coverage": formatting.coverage_warning(measured) if measured else None,
         "tiles": tables.tiles(change, measured),
         "chart": drawing,
         "readouts": [[readout.x, readout.text] for readout in drawing.curves.readouts] if drawing.curves else [],
         "layout": chart,
         "step_rows": tables.step_rows(change) if change.attempts else (),
-        "health_tables": {"Before": tables.verdict_table(change.before), "After": tables.verdict_table(change.after)},
+        "health_tables": {"Before": tables.health_table(change.before), "After": tables.health_table(change.after)},
         "difference_names": names,
         "difference_rows": rows,
-        "kinds": tables.figures_rows(dict(sorted(measured.report.kinds.items()))) if measured else (),
-        "phases": tables.figures_rows(measured.report.phases) if measured else (),
-        "total": tables.figures_rows({"all": measured.report.total}) if measured else (),
-        "limitations": tables.reservations(change, measured),
+        "kinds": tables.statistics_rows(dict(sorted(measured.report.kinds.items()))) if measured else (),
+        "phases": tables.statistics_rows(measured.report.phases) if measured else (),
+        "total": tables.statistics_rows({"all": measured.report.total}) if measured else (),
+        "limitations": tables.limitations(change, measured),
         "version": trivet_version(),
     }

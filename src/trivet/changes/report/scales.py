@@ -46,9 +46,9 @@ class TimeScale:
             return first.left
         for stretch, following in zip(self.stretches, (*self.stretches[1:], None), strict=True):
             if at <= stretch.until:
-                return _between(at, stretch.since, stretch.until, stretch.left, stretch.right)
+                return _interpolate(at, stretch.since, stretch.until, stretch.left, stretch.right)
             if following is not None and at < following.since:
-                return _between(at, stretch.until, following.since, stretch.right, following.left)
+                return _interpolate(at, stretch.until, following.since, stretch.right, following.left)
         return last.right
 
     @property
@@ -57,22 +57,22 @@ class TimeScale:
         pairs = zip(self.stretches, self.stretches[1:], strict=False)
         return tuple(Stretch(one.until, other.since, one.right, other.left) for one, other in pairs)
 
-    def ticks(self, least_distance: float = 78.0) -> tuple[Tick, ...]:
+    def ticks(self, min_distance: float = 78.0) -> tuple[Tick, ...]:
         """Return ticks at round UTC times, at least `min_distance` apart."""
         ticks: list[Tick] = []
         for stretch in self.stretches:
             per_pixel = (stretch.until - stretch.since) / max(1.0, stretch.right - stretch.left)
-            step = next((step for step in _TICK_STEPS if step >= per_pixel * least_distance), _TICK_STEPS[-1])
+            step = next((step for step in _TICK_STEPS if step >= per_pixel * min_distance), _TICK_STEPS[-1])
             for number in range(math.ceil(stretch.since / step), math.floor(stretch.until / step) + 1):
                 position = self.x(number * step)
-                if not ticks or position - ticks[-1].place >= least_distance:
+                if not ticks or position - ticks[-1].place >= min_distance:
                     ticks.append(Tick(position, _clock(number * step, step)))
         return tuple(ticks)
 
 
 def time_scale(active: Iterable[tuple[float, float]], left: float, right: float) -> TimeScale:
     """Build a time axis for the active spans, given as pairs of epoch seconds."""
-    merged = _merged(sorted((since, max(since, until)) for since, until in active)) or [(0.0, 1.0)]
+    merged = _merge_spans(sorted((since, max(since, until)) for since, until in active)) or [(0.0, 1.0)]
     total = sum(until - since for since, until in merged)
     fold = min(_FOLD_WIDTH, (right - left) * 0.3 / max(1, len(merged) - 1))
     available = right - left - fold * (len(merged) - 1)
@@ -84,9 +84,9 @@ def time_scale(active: Iterable[tuple[float, float]], left: float, right: float)
     return TimeScale(tuple(stretches))
 
 
-def _merged(spans: Sequence[tuple[float, float]]) -> list[tuple[float, float]]:
+def _merge_spans(spans: Sequence[tuple[float, float]]) -> list[tuple[float, float]]:
     """Merge spans whose gaps are too short to collapse, and widen each to at least two seconds."""
-    longest = max(_SHORTEST_FOLD_SECONDS, _FOLD_SHARE * _covered(spans))
+    longest = max(_SHORTEST_FOLD_SECONDS, _FOLD_SHARE * _covered_seconds(spans))
     merged: list[tuple[float, float]] = []
     for since, until in spans:
         if merged and since - merged[-1][1] <= longest:
@@ -96,7 +96,7 @@ def _merged(spans: Sequence[tuple[float, float]]) -> list[tuple[float, float]]:
     return [(since, until) if until - since >= 2 else (since - 1, until + 1) for since, until in merged]
 
 
-def _covered(spans: Sequence[tuple[float, float]]) -> float:
+def _covered_seconds(spans: Sequence[tuple[float, float]]) -> float:
     covered, reached = 0.0, -math.inf
     for since, until in spans:
         covered += max(0.0, until - max(since, reached))
@@ -114,7 +114,7 @@ class LinearScale:
 
     def y(self, value: float) -> float:
         """Return the y position of a value, clamped to the axis."""
-        return _between(min(max(value, 0.0), self.maximum), 0.0, self.maximum, self.bottom, self.top)
+        return _interpolate(min(max(value, 0.0), self.maximum), 0.0, self.maximum, self.bottom, self.top)
 
     def ticks(self) -> tuple[Tick, ...]:
         """Return ticks at 0, half and the maximum."""
@@ -140,7 +140,7 @@ class LogScale:
     def y(self, milliseconds: float) -> float:
         """Return the y position of a latency, clamped to the axis."""
         exponent = min(max(math.log10(max(milliseconds, 1e-9)), self.low), self.high)
-        return _between(exponent, self.low, self.high, self.bottom, self.top)
+        return _interpolate(exponent, self.low, self.high, self.bottom, self.top)
 
     def ticks(self) -> tuple[Tick, ...]:
         """Return a tick at each power of ten."""
@@ -154,7 +154,7 @@ def log_scale(values: Iterable[float], bottom: float, top: float) -> LogScale:
     return LogScale(low, max(low + 1, math.ceil(max(exponents))), bottom, top)
 
 
-def place_labels(wanted: Sequence[tuple[float, float]], rows: int) -> tuple[int, ...]:
+def place_labels(spans: Sequence[tuple[float, float]], rows: int) -> tuple[int, ...]:
     """Assign each label a row so that none overlap; labels that fit nowhere go into the last row.
 
     Args:
@@ -162,14 +162,14 @@ def place_labels(wanted: Sequence[tuple[float, float]], rows: int) -> tuple[int,
     """
     ends = [-math.inf] * rows
     chosen = []
-    for left, right in wanted:
+    for left, right in spans:
         row = next((row for row in range(rows) if ends[row] <= left), rows - 1)
         ends[row] = right
         chosen.append(row)
     return tuple(chosen)
 
 
-def _between(value: float, low: float, high: float, start: float, end: float) -> float:
+def _interpolate(value: float, low: float, high: float, start: float, end: float) -> float:
     return start + (end - start) * (value - low) / (high - low) if high > low else start
 
 

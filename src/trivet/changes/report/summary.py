@@ -9,22 +9,22 @@ from trivet.changes.report.change import Change, Ending
 from trivet.probe.report import ProbeReport
 
 
-def figures_of(change: Change, probe: ProbeReport) -> dict[str, Any]:
+def summarize_change(change: Change, probe: ProbeReport) -> dict[str, Any]:
     """Return the statistics of a change and of the probe that ran during it."""
-    seconds = {node: _seconds(change, node) for node in change.node_names}
+    seconds = {node: _step_seconds(change, node) for node in change.node_names}
     return {
         "change": change.kind,
         "from": change.size_before,
         "to": change.size_after,
         "outcome": change.outcome.value,
-        **customers(probe),
+        **summarize_probe(probe),
         "seconds": None if change.seconds is None else round(change.seconds, 1),
         "node_seconds": {node: round(sum(steps.values()), 1) for node, steps in seconds.items()},
         "step_seconds": seconds,
     }
 
 
-def customers(probe: ProbeReport) -> dict[str, Any]:
+def summarize_probe(probe: ProbeReport) -> dict[str, Any]:
     """Return the statistics that the probe's clients observed."""
     stats: dict[str, Any] = {
         "rate_per_second": probe.rate,
@@ -45,7 +45,7 @@ def customers(probe: ProbeReport) -> dict[str, Any]:
     return {**stats, "longest_ms": round(during.latency_ms.maximum, 1)}
 
 
-def _seconds(change: Change, node: str) -> dict[str, float]:
+def _step_seconds(change: Change, node: str) -> dict[str, float]:
     steps: dict[str, float] = {}
     for attempt in change.of(node):
         if attempt.ending is Ending.DONE and attempt.seconds is not None:

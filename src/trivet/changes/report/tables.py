@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
-from trivet.changes.report.change import Attempt, Change, Ending, FoundState, NodeFacts, Outcome, Snapshot
+from trivet.changes.report.change import Attempt, Change, Ending, NodeFacts, Outcome, RecordedFinding, Snapshot
 from trivet.changes.report.formatting import (
     BAD,
     GOOD,
@@ -14,17 +14,17 @@ from trivet.changes.report.formatting import (
     WARNING,
     clock,
     count,
-    coverage,
+    coverage_warning,
+    describe_orders,
     duration,
     in_seconds,
     latency,
-    orders,
 )
-from trivet.changes.report.measured import Measured, answered
+from trivet.changes.report.measured import Measurement, count_successes
 from trivet.model.labels import label
 from trivet.node.health.findings import State
 from trivet.node.specs.registry import SERVICES
-from trivet.probe.report import Figures
+from trivet.probe.report import RequestStats
 
 # A step is slow if it exceeds its expected time by both this factor and this many seconds.
 _SLOW_FACTOR = 1.5
@@ -89,7 +89,7 @@ class DifferenceRow:
     cells: tuple[Difference, ...]
 
 
-def tiles(change: Change, measured: Measured | None) -> tuple[Tile, ...]:
+def tiles(change: Change, measured: Measurement | None) -> tuple[Tile, ...]:
     """Return the key statistics, including the probe's if one ran."""
     change_tiles = (*_web_nodes(change), *_times(change))
     if measured is None:
@@ -104,7 +104,7 @@ def _web_nodes(change: Change) -> tuple[Tile, ...]:
     return (Tile("Web nodes", f"{change.web_nodes_before} → {change.web_nodes_after}", caption),)
 
 
-def _probe_tiles(measured: Measured) -> tuple[Tile, ...]:
+def _probe_tiles(measured: Measurement) -> tuple[Tile, ...]:
     report, during = measured.report, measured.during
     gap = report.longest_gap
     failures = report.total.failures
@@ -124,21 +124,21 @@ def _probe_tiles(measured: Measured) -> tuple[Tile, ...]:
     )
 
 
-def _order_tiles(measured: Measured) -> tuple[Tile, ...]:
+def _order_tiles(measured: Measurement) -> tuple[Tile, ...]:
     """Return the tile for verified orders, if the workload creates any."""
     order_result, name = measured.report.orders, measured.report.contract.orders
     if order_result is None or name is None:
         return ()
-    tone, caption = orders(order_result)
+    tone, caption = describe_orders(order_result)
     value = (
         f"{count(order_result.found)} of {count(order_result.acknowledged)}" if order_result.acknowledged else UNKNOWN
     )
     return (Tile(f"{name.capitalize()} found", value, caption, tone),)
 
 
-def _latency_tiles(measured: Measured) -> tuple[Tile, ...]:
+def _latency_tiles(measured: Measurement) -> tuple[Tile, ...]:
     before, during = measured.before, measured.during
-    if before is None or before is during or not answered(before):
+    if before is None or before is during or not count_successes(before):
         values = [_percentile(during, name) for name in ("p50", "p99")]
         return tuple(Tile(name, latency(value), "") for name, value in zip(("p50", "p99"), values, strict=True))
     latency_tiles = []
@@ -151,8 +151,8 @@ def _latency_tiles(measured: Measured) -> tuple[Tile, ...]:
     return tuple(latency_tiles)
 
 
-def _percentile(figures: Figures, name: str) -> float | None:
-    return getattr(figures.latency_ms, name) if answered(figures) else None
+def _percentile(stats: RequestStats, name: str) -> float | None:
+    return getattr(stats.latency_ms, name) if count_successes(stats) else None
 
 
 def _times(change: Change) -> tuple[Tile, ...]:
@@ -191,7 +191,7 @@ def step_rows(change: Change) -> tuple[StepRow, ...]:
     for name in change.node_names:
         total, expected = node_seconds(change, name), expected_nodes.get(name)
         caption = "" if expected is None else f"expected {in_seconds(expected)}"
-        sums.append(Cell(in_seconds(total), WARNING if _slow(total, expected) else "", caption))
+        sums.append(Cell(in_seconds(total), WARNING if _is_slow(total, expected) else "", caption))
     return (*rows, StepRow("node", "", "", tuple(sums)))
 
 
@@ -204,12 +204,12 @@ def _step_cell(attempts: tuple[Attempt, ...], expected: float | None) -> Cell:
     details += [label(item.ending.value) for item in attempts if item.ending is not Ending.DONE]
     last = attempts[-1].ending
     tone = BAD if last is Ending.FAILED else WARNING if last is Ending.CUT_OFF else ""
-    if not tone and (len(details) > 1 or _slow(sum(durations) if durations else None, expected)):
+    if not tone and (len(details) > 1 or _is_slow(sum(durations) if durations else None, expected)):
         tone = WARNING
     return Cell(text, tone, ", ".join(details))
 
 
-def _slow(seconds: float | None, expected: float | None) -> bool:
+def _is_slow(seconds: float | None, expected: float | None) -> bool:
     if seconds is None or expected is None:
         return False
     return seconds > expected * _SLOW_FACTOR and seconds > expected + _SLOW_SECONDS
@@ -245,24 +245,26 @@ def _version(name: str) -> Callable[[NodeFacts], str | None]:
     return lambda facts: facts.versions.get(name)
 
 
-def _difference(before: NodeFacts | None, after: NodeFacts | None, of: Callable[[NodeFacts], str | None]) -> Difference:
-    known = [UNKNOWN if facts is None else of(facts) or UNKNOWN for facts in (before, after)]
+def _difference(
+    before: NodeFacts | None, after: NodeFacts | None, value_of: Callable[[NodeFacts], str | None]
+) -> Difference:
+    known = [UNKNOWN if facts is None else value_of(facts) or UNKNOWN for facts in (before, after)]
     return Difference(*known)
 
 
 @dataclass(frozen=True, slots=True)
-class VerdictTable:
+class HealthTable:
     """A health report: overall state, one row of per-node states for each service, and the findings."""
 
     state: str
     at: str
     columns: tuple[str, ...]
     rows: tuple[tuple[str, tuple[str, ...]], ...]
-    problems: tuple[FoundState, ...]
-    notes: tuple[FoundState, ...]
+    problems: tuple[RecordedFinding, ...]
+    notes: tuple[RecordedFinding, ...]
 
 
-def verdict_table(snapshot: Snapshot | None) -> VerdictTable | None:
+def health_table(snapshot: Snapshot | None) -> HealthTable | None:
     """Arrange a snapshot's findings as a table of services by nodes."""
     if snapshot is None:
         return None
@@ -273,8 +275,8 @@ def verdict_table(snapshot: Snapshot | None) -> VerdictTable | None:
     nodes = tuple(dict.fromkeys((*snapshot.nodes, *finding_nodes)))
     cluster = any(item.node is None for item in findings)
     columns: tuple[str | None, ...] = (*nodes, None) if cluster else nodes
-    rows = tuple((service, tuple(_state_of(findings, service, node) for node in columns)) for service in services)
-    return VerdictTable(
+    rows = tuple((service, tuple(_worst_state(findings, service, node) for node in columns)) for service in services)
+    return HealthTable(
         state=snapshot.state or "unknown",
         at=clock(snapshot.at),
         columns=tuple("cluster" if node is None else node for node in columns),
@@ -284,7 +286,7 @@ def verdict_table(snapshot: Snapshot | None) -> VerdictTable | None:
     )
 
 
-def _state_of(findings: tuple[FoundState, ...], service: str, node: str | None) -> str:
+def _worst_state(findings: tuple[RecordedFinding, ...], service: str, node: str | None) -> str:
     """Return the worst recorded state of a service on a node; empty if there is none."""
     states = [item.state for item in findings if item.service == service and item.node == node]
     return max(states, key=_severity, default="")
@@ -295,18 +297,18 @@ def _severity(state: str) -> int:
     return known.get(state, State.UNKNOWN.severity)
 
 
-def figures_rows(groups: Mapping[str, Figures]) -> tuple[tuple[str, ...], ...]:
+def statistics_rows(groups: Mapping[str, RequestStats]) -> tuple[tuple[str, ...], ...]:
     """Return a row of request, failure and latency statistics for each group."""
     rows = []
     for name, stats in groups.items():
         times = stats.latency_ms
         values = (times.p50, times.p90, times.p99, times.maximum)
-        shown = [latency(value if answered(stats) else None) for value in values]
+        shown = [latency(value if count_successes(stats) else None) for value in values]
         rows.append((name, count(stats.requests), count(stats.failures), *shown))
     return tuple(rows)
 
 
-def reservations(change: Change, measured: Measured | None) -> tuple[str, ...]:
+def limitations(change: Change, measured: Measurement | None) -> tuple[str, ...]:
     """Return the limitations of the measurement, most important first."""
     if measured is None:
         return (
@@ -314,7 +316,7 @@ def reservations(change: Change, measured: Measured | None) -> tuple[str, ...]:
             "The health reports show the services only before and after the change.",
         )
     report = measured.report
-    notes = [coverage(measured)]
+    notes = [coverage_warning(measured)]
     if report.unfinished:
         notes.append(
             f"The run was interrupted: {count(report.unfinished)} requests were in flight and are not counted."

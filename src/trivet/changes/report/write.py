@@ -12,14 +12,14 @@ from pathlib import Path
 from typing import Any
 
 from trivet.changes.report.change import Change, read_change
-from trivet.changes.report.document import document
+from trivet.changes.report.document import build_document
 from trivet.changes.report.measured import measure
 from trivet.changes.report.page import render
-from trivet.changes.report.summary import figures_of
+from trivet.changes.report.summary import summarize_change
 from trivet.errors import TrivetError
 from trivet.node.common.atomic import replace_file
 from trivet.probe.report import ProbeReport
-from trivet.results import ResultKind, leave
+from trivet.results import ResultKind, save_results
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,29 +46,29 @@ def write_report(lines: Sequence[Mapping[str, Any]], folder: Path, *, probe: Pro
     """
     change = read_change(lines)
     measured = measure(probe, change.window) if probe else None
-    name = _name(change)
+    name = _file_stem(change)
     files = ReportFiles(folder / f"{name}.html", folder / f"{name}.json")
-    text = json.dumps(document(change, measured), indent=2, ensure_ascii=False, allow_nan=False)
+    text = json.dumps(build_document(change, measured), indent=2, ensure_ascii=False, allow_nan=False)
     page = render(change, measured)
     try:
         folder.mkdir(parents=True, exist_ok=True)
-        _replace(files.json, text + "\n")
-        _replace(files.html, page)
+        _write_atomically(files.json, text + "\n")
+        _write_atomically(files.html, page)
         if probe:
-            leave(ResultKind.CHANGE, figures_of(change, probe))
+            save_results(ResultKind.CHANGE, summarize_change(change, probe))
     except OSError as error:
         raise TrivetError(f"cannot write the change report: {error}", f"ls -ld {folder}") from error
     return files
 
 
-def _name(change: Change) -> str:
+def _file_stem(change: Change) -> str:
     started = datetime.fromtimestamp(change.began or 0.0, UTC)
     parts = (change.environment or "environment", f"{started:%Y%m%d-%H%M%S}", change.kind or "change")
     # The parts come from the journal, so strip anything that could escape the directory.
     return re.sub(r"[^A-Za-z0-9_-]+", "-", "-".join(parts)).strip("-")[:120]
 
 
-def _replace(path: Path, text: str) -> None:
+def _write_atomically(path: Path, text: str) -> None:
     """Write a file atomically."""
     # Service and request output may contain surrogates, which UTF-8 cannot encode.
     replace_file(path, text.encode(errors="backslashreplace"))

@@ -10,17 +10,17 @@ from trivet.machines.remote import Nodes
 from trivet.node.agent import archive
 from trivet.node.specs.host import AGENT_ARCHIVE
 
-READ = f"import zipfile; print(zipfile.ZipFile('{AGENT_ARCHIVE.default}').read('__main__.py').decode())"
+PRINT_AGENT_MAIN = f"import zipfile; print(zipfile.ZipFile('{AGENT_ARCHIVE.default}').read('__main__.py').decode())"
 """Prints the archive's ``__main__.py``, which identifies its sources. A checksum would vary with the zlib version."""
 
 
-def own_starter() -> str:
+def expected_agent_main() -> str:
     """Return the ``__main__.py`` of this version's agent archive. Reads all of the agent's sources."""
     return archive.starter(Path(trivet.__file__).parent).strip()
 
 
 def foreign_agents(nodes: Nodes) -> tuple[str, ...]:
     """Return the reachable nodes that have a different agent, or none."""
-    expected = own_starter()
-    results = nodes.run_on(nodes.environment.proxies, ["python3", "-I", "-S", "-c", READ], timeout=20)
+    expected = expected_agent_main()
+    results = nodes.run_on(nodes.environment.proxies, ["python3", "-I", "-S", "-c", PRINT_AGENT_MAIN], timeout=20)
     return tuple(result.node for result in results if result.reached and result.output.strip() != expected)

@@ -8,13 +8,13 @@ from collections.abc import Callable
 from concurrent.futures import Future
 
 
-def meanwhile(act: Callable[[], None]) -> Future[None]:
+def run_in_background(function: Callable[[], None]) -> Future[None]:
     """Run a function in a daemon thread, which unlike a pool thread does not delay exit after Ctrl-C."""
     future: Future[None] = Future()
 
     def run() -> None:
         try:
-            act()
+            function()
             future.set_result(None)
         except BaseException as error:  # raised again by Future.result()
             future.set_exception(error)

@@ -34,10 +34,10 @@ class Step(StrEnum):
     SOAK = "soak"
 
 
-TAKES_OUT = (Step.HAND_OVER, Step.DRAIN, Step.GATEWAY, Step.STOP)
-BRINGS_BACK = (Step.START, Step.GATE, Step.UNDRAIN, Step.SOAK)
+TAKE_OUT_STEPS = (Step.HAND_OVER, Step.DRAIN, Step.GATEWAY, Step.STOP)
+BRING_BACK_STEPS = (Step.START, Step.GATE, Step.UNDRAIN, Step.SOAK)
 
-WHAT_HAPPENS: Mapping[Step, str] = {
+STEP_DESCRIPTIONS: Mapping[Step, str] = {
     Step.HAND_OVER: "move the database writer and Redis primaries to another node, holding new connections briefly",
     Step.DRAIN: "stop sending requests to the node, wait for those in flight, and flush search shards",
     Step.GATEWAY: "move the node's gateway addresses to the next node without dropping connections",
@@ -100,7 +100,7 @@ class Change:
             Kind.UPGRADE: (Step.UPGRADE,),
             Kind.REPLACE: (Step.REPLACE,),
         }[self.kind]
-        return (*TAKES_OUT, *middle, *BRINGS_BACK)
+        return (*TAKE_OUT_STEPS, *middle, *BRING_BACK_STEPS)
 
     @property
     def needs_machines(self) -> tuple[str, ...]:

@@ -10,24 +10,24 @@ from typing import Protocol
 
 from trivet.changes.rollout.agents import foreign_agents
 from trivet.changes.rollout.change import Change, Step
-from trivet.changes.rollout.cluster_state import View, view_of
+from trivet.changes.rollout.cluster_state import ClusterState, build_cluster_state
 from trivet.changes.rollout.priorities import core_priorities
-from trivet.changes.rollout.status_cache import APART_SECONDS, StatusCache
+from trivet.changes.rollout.status_cache import STAGGER_SECONDS, StatusCache
 from trivet.changes.rollout.steps import NodeSteps
 from trivet.changes.rollout.tables import table_warnings
 from trivet.changes.run.copies import JournalCopies, NodeJournals
 from trivet.changes.run.lease import HeldLease, Lease, lease_holder
 from trivet.machines.ansible import run_playbook
 from trivet.machines.ansible.secrets import check_secrets
-from trivet.machines.doctor import examine, packages, refuse
+from trivet.machines.doctor import check_packages, examine, raise_on_blocking_problems
 from trivet.machines.providers import provider_for
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Size
 from trivet.node.specs.debian import RELEASES
 
-Tell = Callable[[str], None]
+LogFunction = Callable[[str], None]
 
-ASKED = (
+AGENT_COMMANDS = (
     "collect",
     "database",
     "drain",
@@ -68,7 +68,7 @@ class Cluster(Protocol):
     def journals(self) -> JournalCopies:
         """The nodes' copies of the journals."""
 
-    def view(self, recent: bool = False) -> View:
+    def view(self, recent: bool = False) -> ClusterState:
         """Return the current state. With ``recent``, a health check from the last few seconds may be reused."""
 
     def target(self, size: str) -> Size:
@@ -86,13 +86,13 @@ class Cluster(Protocol):
     def check_upgrade(self, nodes: tuple[str, ...], release: str) -> None:
         """Raise TrivetError if apt cannot upgrade one of the nodes to a Debian release. Changes nothing."""
 
-    def steps(self, node: str, change: Change, owner: str, tell: Tell) -> Steps:
+    def steps(self, node: str, change: Change, owner: str, log: LogFunction) -> Steps:
         """Return the steps of one node for a change."""
 
     def attended(self) -> AbstractContextManager[None]:
         """Keep agent sessions open, and give the nodes CPU priority if they share cores with the runner."""
 
-    def lease(self, owner: str, purpose: str, patience: bool, tell: Tell) -> AbstractContextManager[HeldLease]:
+    def lease(self, owner: str, purpose: str, take_over: bool, log: LogFunction) -> AbstractContextManager[HeldLease]:
         """Return the environment's lease."""
 
     def lease_holder(self) -> str | None:
@@ -114,7 +114,7 @@ class LiveCluster:
     def __init__(self, environment: Environment) -> None:
         self._environment = environment
         self._nodes = Nodes(environment)
-        self._looks = StatusCache(self._nodes)
+        self._status_cache = StatusCache(self._nodes)
         self._priorities = core_priorities(environment)
 
     def __enter__(self) -> LiveCluster:
@@ -134,8 +134,10 @@ class LiveCluster:
     def journals(self) -> NodeJournals:
         return NodeJournals(self._nodes)
 
-    def view(self, recent: bool = False) -> View:
-        return view_of(self._environment, self._looks.recent() if recent else self._looks.look())
+    def view(self, recent: bool = False) -> ClusterState:
+        return build_cluster_state(
+            self._environment, self._status_cache.recent() if recent else self._status_cache.look()
+        )
 
     def target(self, size: str) -> Size:
         return provider_for(self._environment).target(size)
@@ -151,21 +153,21 @@ class LiveCluster:
             provider_for(self._environment).check_create(name, self._environment.size, address)
 
     def check_packages(self) -> None:
-        refuse(examine(self._nodes, rules=(packages,)), self._environment.label)
+        raise_on_blocking_problems(examine(self._nodes, rules=(check_packages,)), self._environment.label)
 
     def check_upgrade(self, nodes: tuple[str, ...], release: str) -> None:
         variables = {"rotation_release": release, "rotation_version": RELEASES[release].version}
         run_playbook(self._environment, "rotation/check_upgrade.yml", variables=variables, limit=nodes)
 
-    def steps(self, node: str, change: Change, owner: str, tell: Tell) -> NodeSteps:
+    def steps(self, node: str, change: Change, owner: str, log: LogFunction) -> NodeSteps:
         return NodeSteps(
             self._environment,
             self._nodes,
-            self._looks,
+            self._status_cache,
             self._environment.node(node),
             change,
             owner,
-            tell,
+            log,
             self._priorities,
         )
 
@@ -174,12 +176,12 @@ class LiveCluster:
         # A rollout sends about forty queries per node, and each agent start costs at least 0.1 s of CPU time.
         with (
             self._priorities.lower_runner_priority(),
-            self._nodes.sessions(self._environment.proxies, *ASKED, pause_seconds=APART_SECONDS),
+            self._nodes.sessions(self._environment.proxies, *AGENT_COMMANDS, pause_seconds=STAGGER_SECONDS),
         ):
             yield
 
-    def lease(self, owner: str, purpose: str, patience: bool, tell: Tell) -> Lease:
-        return Lease(self._nodes, owner, purpose, patience=patience, tell=tell)
+    def lease(self, owner: str, purpose: str, take_over: bool, log: LogFunction) -> Lease:
+        return Lease(self._nodes, owner, purpose, take_over=take_over, log=log)
 
     def lease_holder(self) -> str | None:
         return lease_holder(self._nodes)

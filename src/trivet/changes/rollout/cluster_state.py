@@ -13,14 +13,14 @@ from trivet.model import Environment
 from trivet.node.health.facts import RESTART, NodeFacts, Unreachable
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.application.facts import ApplicationFacts
-from trivet.node.services.database.clients import address_of, words
+from trivet.node.services.database.clients import address_of, describe_client
 from trivet.node.services.database.facts import DatabaseFacts
 from trivet.node.services.database.roles import writer
 from trivet.node.services.gateway.facts import GatewayFacts
 from trivet.node.services.gateway.roles import gateway_holders
 from trivet.node.services.proxy.facts import ProxiesFacts
 from trivet.node.services.redis.facts import RedisFacts
-from trivet.node.services.redis.roles import SESSIONS_FIRST, redis_primary
+from trivet.node.services.redis.roles import SWITCHOVER_ORDER, redis_primary
 from trivet.node.services.search.facts import SearchFacts
 from trivet.node.services.web.facts import WebFacts
 from trivet.node.specs.debian import BOOKWORM
@@ -33,7 +33,7 @@ DATABASE_IN_SERVICE = ("Synced", "Donor/Desynced")
 
 
 @dataclass(frozen=True, slots=True)
-class View:
+class ClusterState:
     """The state of an environment at one point in time.
 
     Attributes:
@@ -69,13 +69,13 @@ class View:
 
     def blocking(self, drained: str | None = None) -> list[str]:
         """Return the problems that block a rollout, ignoring those caused by the drain of node ``drained``."""
-        return blocking(self.verdict, drained)
+        return blocking_problems(self.verdict, drained)
 
     def not_serving(self, but: str) -> list[str]:
         """Return why nodes other than ``but`` are out of service."""
         return [f"{name}: {why}" for name, why in self.out_of_service.items() if name != but]
 
-    def against_stop(self, name: str) -> list[str]:
+    def stop_blockers(self, name: str) -> list[str]:
         """Return the reasons why the node's services must not be stopped."""
         # A single search engine has no quorum. If this node's engine is already down, stopping it loses nothing.
         is_gone = name in self.without_search | self.unreachable
@@ -94,35 +94,35 @@ class View:
         return {"when": when, "state": self.state.value, "findings": findings, "nodes": dict(self.machines)}
 
 
-def blocking(verdict: HealthReport, drained: str | None) -> list[str]:
+def blocking_problems(report: HealthReport, drained: str | None) -> list[str]:
     """Return the problems that block a rollout, ignoring those caused by the drain of node ``drained``."""
     return [
         f"{finding.node or 'cluster'}: {finding.service}: {finding.reason}"
-        for finding in verdict.findings
+        for finding in report.findings
         if finding.state is not State.HEALTHY and not (finding.by_drain and finding.node == drained)
     ]
 
 
-def apart_from(verdict: HealthReport, services: Collection[str], node: str) -> HealthReport:
+def exclude_services(report: HealthReport, services: Collection[str], node: str) -> HealthReport:
     """Return the health report without these services' findings for the node and for the whole cluster."""
-    findings = (item for item in verdict.findings if item.service not in services or item.node not in (node, None))
-    return replace(verdict, findings=tuple(findings))
+    findings = (item for item in report.findings if item.service not in services or item.node not in (node, None))
+    return replace(report, findings=tuple(findings))
 
 
-def own_blocking(verdict: HealthReport, node: str) -> list[str]:
+def node_problems(report: HealthReport, node: str) -> list[str]:
     """Return the node's own problems, ignoring those caused by its drain."""
     return [
         f"{finding.node}: {finding.service}: {finding.reason}"
-        for finding in verdict.findings
+        for finding in report.findings
         if finding.node == node and finding.state is not State.HEALTHY and not finding.by_drain
     ]
 
 
-def others_broken(verdict: HealthReport, node: str) -> list[Finding]:
-    return [item for item in verdict.findings if item.node not in (None, node) and item.state is State.BROKEN]
+def broken_on_other_nodes(report: HealthReport, node: str) -> list[Finding]:
+    return [item for item in report.findings if item.node not in (None, node) and item.state is State.BROKEN]
 
 
-def view_of(environment: Environment, observation: Observation) -> View:
+def build_cluster_state(environment: Environment, observation: Observation) -> ClusterState:
     reachable = {name: facts for name, facts in observation.facts.items() if not isinstance(facts, Unreachable)}
     unreachable = {name: facts.reason for name, facts in observation.facts.items() if isinstance(facts, Unreachable)}
     out_of_service = {name: f"is unreachable ({reason})" for name, reason in unreachable.items()}
@@ -131,7 +131,7 @@ def view_of(environment: Environment, observation: Observation) -> View:
             out_of_service[name] = reason
     order = [node.name for node in environment.nodes]
     consuming = {facts.address for facts in reachable.values() if facts.of(ApplicationFacts).consumers}
-    return View(
+    return ClusterState(
         verdict=observation.verdict,
         roles=_roles(environment, observation),
         out_of_service={name: out_of_service[name] for name in order if name in out_of_service},
@@ -141,13 +141,19 @@ def view_of(environment: Environment, observation: Observation) -> View:
             for name, facts in reachable.items()
             if (session := facts.of(RedisFacts).instances.get("session")) is not None
         },
-        pending={name: _waiting(facts) for name, facts in reachable.items()},
-        kept={name: clients for name, facts in reachable.items() if (clients := _kept(environment, facts, consuming))},
+        pending={name: _pending_restarts(facts) for name, facts in reachable.items()},
+        kept={
+            name: clients
+            for name, facts in reachable.items()
+            if (clients := _blocking_clients(environment, facts, consuming))
+        },
         strangers=tuple(
-            difference for name, facts in reachable.items() for difference in _strange(environment, name, facts)
+            difference
+            for name, facts in reachable.items()
+            for difference in _identity_mismatches(environment, name, facts)
         ),
-        machines={name: _machine(facts) for name, facts in reachable.items()},
-        releases=releases_of(observation),
+        machines={name: _machine_details(facts) for name, facts in reachable.items()},
+        releases=debian_releases(observation),
         php_packages=frozenset(
             name for facts in reachable.values() for name in facts.of(ApplicationFacts).php_packages
         ),
@@ -157,7 +163,7 @@ def view_of(environment: Environment, observation: Observation) -> View:
     )
 
 
-def releases_of(observation: Observation) -> dict[str, str]:
+def debian_releases(observation: Observation) -> dict[str, str]:
     """Return the codename of each reachable node's Debian release.
 
     Nodes that record none were set up when only Debian 12 was supported.
@@ -169,11 +175,11 @@ def releases_of(observation: Observation) -> dict[str, str]:
     }
 
 
-def _waiting(facts: NodeFacts) -> tuple[str, ...]:
+def _pending_restarts(facts: NodeFacts) -> tuple[str, ...]:
     return tuple(item.service for item in facts.host.pending if item.kind == RESTART)
 
 
-def _kept(environment: Environment, facts: NodeFacts, consuming: Collection[str]) -> tuple[str, ...]:
+def _blocking_clients(environment: Environment, facts: NodeFacts, consuming: Collection[str]) -> tuple[str, ...]:
     """Describe the database clients that changing the node would disconnect.
 
     Args:
@@ -182,7 +188,9 @@ def _kept(environment: Environment, facts: NodeFacts, consuming: Collection[str]
     """
     names = {node.address: node.name for node in environment.proxies}
     lasting = facts.of(DatabaseFacts).lasting
-    return tuple(words(item, names) for item in lasting if not (item.is_singleton and address_of(item) in consuming))
+    return tuple(
+        describe_client(item, names) for item in lasting if not (item.is_singleton and address_of(item) in consuming)
+    )
 
 
 def _why_out_of_service(facts: NodeFacts) -> str:
@@ -203,7 +211,7 @@ def _why_out_of_service(facts: NodeFacts) -> str:
 def _roles(environment: Environment, observation: Observation) -> dict[str, Roles]:
     holders = gateway_holders(observation.facts)
     present_writer = writer(observation.facts)
-    primaries = {instance: redis_primary(observation.facts, instance) for instance in SESSIONS_FIRST}
+    primaries = {instance: redis_primary(observation.facts, instance) for instance in SWITCHOVER_ORDER}
     return {
         node.name: Roles(
             writer=present_writer == node.name,
@@ -216,7 +224,7 @@ def _roles(environment: Environment, observation: Observation) -> dict[str, Role
     }
 
 
-def _strange(environment: Environment, name: str, facts: NodeFacts) -> list[str]:
+def _identity_mismatches(environment: Environment, name: str, facts: NodeFacts) -> list[str]:
     """Describe the cluster-wide settings that differ between the inventory and the node.
 
     A rollout cannot change them: the first node would return with an identity that its peers reject.
@@ -237,7 +245,7 @@ def _strange(environment: Environment, name: str, facts: NodeFacts) -> list[str]
     ]
 
 
-def _machine(facts: NodeFacts) -> dict[str, Any]:
+def _machine_details(facts: NodeFacts) -> dict[str, Any]:
     return {
         "address": facts.address,
         "vcpus": facts.host.vcpus,

@@ -15,28 +15,35 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from trivet.changes.rollout.change import BRINGS_BACK, Change, Kind, Step, is_rolling
+from trivet.changes.rollout.change import BRING_BACK_STEPS, Change, Kind, Step, is_rolling
 from trivet.changes.rollout.cluster import Cluster, Steps
-from trivet.changes.rollout.cluster_state import View
-from trivet.changes.rollout.plan import Plan, PlannedNode, Refusal, expected_seconds, ordered, words_of
+from trivet.changes.rollout.cluster_state import ClusterState
+from trivet.changes.rollout.plan import (
+    Plan,
+    PlannedNode,
+    Refusal,
+    balancer_step_descriptions,
+    expected_seconds,
+    order_nodes,
+)
 from trivet.changes.rollout.progress import Progress
 from trivet.changes.rollout.service_hooks import clients_text
-from trivet.changes.rollout.upgrade import judge_upgrade
+from trivet.changes.rollout.upgrade import check_upgrade
 from trivet.changes.run.events import Listener, Noted, Progressed, Replanned
-from trivet.changes.run.journal import Journal, StepTime, changes
+from trivet.changes.run.journal import Journal, StepTime, list_changes
 from trivet.changes.run.lease import HeldLease
 from trivet.changes.run.steps import StepContext
 from trivet.changes.run.stop import StopRequest
 from trivet.errors import ChangeHalted, ChangeStopped, InputError, LeaseHeld, TrivetError
 from trivet.model import Environment, labels
-from trivet.model.size import SIZES, SMALLEST_NODE_MIB, is_of_size, session_memory_mib, size_named
+from trivet.model.size import SIZES, SMALLEST_NODE_MIB, matches_size, session_memory_mib, size_named
 from trivet.node.agent.journal import OPEN_STATES
 from trivet.node.specs.debian import RELEASES
 
 # On a busy machine, collecting facts can time out briefly.
 SETTLE_SECONDS = 90.0
-LOOK_SECONDS = 2.0
-TOLD_REASONS = 4
+POLL_SECONDS = 2.0
+MAX_REASONS_SHOWN = 4
 
 
 @dataclass(slots=True)
@@ -59,8 +66,8 @@ class Planner:
 
     def plan(self, change: Change, recent: bool = False) -> Plan:
         """Return the plan and its failed preconditions. With ``recent``, the last health check may be reused."""
-        view = settled(self._cluster, recent=recent)
-        actual_size = self._present_size(view) if change.kind is Kind.RESIZE else None
+        view = wait_until_settled(self._cluster, recent=recent)
+        actual_size = self._actual_size(view) if change.kind is Kind.RESIZE else None
         warnings = list(self._cluster.table_warnings())
         if actual_size:
             warnings.append(
@@ -68,10 +75,10 @@ class Planner:
                 f"{self._environment.size}: a rollback would restore size {actual_size}"
             )
             change = replace(change, size_before=actual_size)
-        history = changes(self._cluster.journals.summaries())
+        history = list_changes(self._cluster.journals.summaries())
         refusals = self._refusals(change, view, history)
         if change.kind is Kind.UPGRADE:
-            upgrade_issues = list(judge_upgrade(self._environment, change.release, view.releases, view.php_packages))
+            upgrade_issues = list(check_upgrade(self._environment, change.release, view.releases, view.php_packages))
             refusals += [item for item in upgrade_issues if isinstance(item, Refusal)]
             warnings += [item for item in upgrade_issues if isinstance(item, str)]
         if balancer := self._environment.balancer:
@@ -81,14 +88,14 @@ class Planner:
         return Plan(
             self._environment.name,
             change,
-            ordered(roles),
+            order_nodes(roles),
             expected_seconds(item for item in history if item["change"].get("kind") == change.kind.value),
             tuple(refusals),
             tuple(warnings),
-            words_of(balancer),
+            balancer_step_descriptions(balancer),
         )
 
-    def _present_size(self, view: View) -> str | None:
+    def _actual_size(self, view: ClusterState) -> str | None:
         """Return the actual size of the machines if they all have one that differs from the inventory.
 
         With the providers ``command`` and ``aws`` the operator must update the inventory, and may have forgotten to.
@@ -98,11 +105,11 @@ class Planner:
             # The aws provider accepts only sizes that have an instance type in the inventory.
             with suppress(InputError):
                 target = self._cluster.target(name)
-                if machines and all(is_of_size(cpus, memory_mib, target) for cpus, memory_mib in machines):
+                if machines and all(matches_size(cpus, memory_mib, target) for cpus, memory_mib in machines):
                     return name if name != self._environment.size else None
         return None
 
-    def _refusals(self, change: Change, view: View, history: list[dict[str, Any]]) -> list[Refusal]:
+    def _refusals(self, change: Change, view: ClusterState, history: list[dict[str, Any]]) -> list[Refusal]:
         label = self._environment.label
         refusals = []
         # Unfinished scaling does not block a rollout by itself: replacing a node must remain possible.
@@ -119,7 +126,7 @@ class Planner:
         if view.strangers:
             refusals.append(
                 Refusal(
-                    f"the inventory changes a cluster-wide setting: {'; '.join(view.strangers[:TOLD_REASONS])}; a "
+                    f"the inventory changes a cluster-wide setting: {'; '.join(view.strangers[:MAX_REASONS_SHOWN])}; a "
                     "rollout cannot apply this, because the other nodes would reject the first restarted node",
                     "restore the old value in the inventory, or create a second environment and migrate to it",
                 )
@@ -138,13 +145,13 @@ class Planner:
             refusals.append(
                 Refusal(
                     f"{self._environment.name} is not healthy, so no node can be taken out of service: "
-                    f"{'; '.join(reasons[:TOLD_REASONS])}",
+                    f"{'; '.join(reasons[:MAX_REASONS_SHOWN])}",
                     f"trivet status {label}",
                 )
             )
-        return refusals + self._cut(change, view) + self._too_small(change, view)
+        return refusals + self._client_refusals(change, view) + self._memory_refusals(change, view)
 
-    def _cut(self, change: Change, view: View) -> list[Refusal]:
+    def _client_refusals(self, change: Change, view: ClusterState) -> list[Refusal]:
         """Refuse to change nodes whose database has clients with long-running locks or transactions."""
         return [
             Refusal(
@@ -155,7 +162,7 @@ class Planner:
             if name in change.nodes
         ]
 
-    def _too_small(self, change: Change, view: View) -> list[Refusal]:
+    def _memory_refusals(self, change: Change, view: ClusterState) -> list[Refusal]:
         if change.kind is not Kind.RESIZE:
             return []
         # Sessions are never evicted, so the existing ones must fit into the new memory limit.
@@ -209,7 +216,9 @@ def _check_names(environment: Environment, names: tuple[str, ...]) -> None:
             raise InputError(f"{name} is listed twice")
 
 
-def settled(cluster: Cluster, enough: Callable[[View], bool] = lambda view: False, recent: bool = False) -> View:
+def wait_until_settled(
+    cluster: Cluster, enough: Callable[[ClusterState], bool] = lambda view: False, recent: bool = False
+) -> ClusterState:
     """Poll the cluster state while all problems are transient, for at most SETTLE_SECONDS.
 
     Args:
@@ -223,7 +232,7 @@ def settled(cluster: Cluster, enough: Callable[[View], bool] = lambda view: Fals
         problems = view.verdict.problems
         if not problems or not all(item.may_pass for item in problems) or enough(view) or time.monotonic() > deadline:
             return view
-        time.sleep(LOOK_SECONDS)
+        time.sleep(POLL_SECONDS)
 
 
 class Engine:
@@ -246,7 +255,7 @@ class Engine:
     ) -> None:
         self._cluster = cluster
         self._environment = cluster.environment
-        self._under_way = StepContext(lease, journal, listener, stop)
+        self._context = StepContext(lease, journal, listener, stop)
         self._journal = journal
         self._owner = owner
         self._listener = listener
@@ -264,12 +273,12 @@ class Engine:
         remaining = list(remaining)
         with self.halting():
             if current is not None:
-                self.rotate(current[0], current[1])
+                self.update_node(current[0], current[1])
                 remaining.remove(current[0])
             while remaining:
-                self._heed_stop(None)
+                self._check_stop_request(None)
                 name = self._next_node(remaining)
-                self.rotate(name, Step.HAND_OVER)
+                self.update_node(name, Step.HAND_OVER)
                 remaining.remove(name)
             if self._change.setting:
                 self._record(*self._change.setting)
@@ -283,21 +292,21 @@ class Engine:
 
     def halting(self) -> AbstractContextManager[None]:
         """Record the rollout as halted if the block raises."""
-        return self._under_way.halting(lambda: list(Progress.of(self._journal.lines).remaining))
+        return self._context.halting(lambda: list(Progress.of(self._journal.lines).remaining))
 
     def _next_node(self, remaining: list[str]) -> str:
         """Choose the next node from the current roles, which move as nodes are updated. Halt if unhealthy."""
         # The plan or the previous node just ran a full health check, and another one runs before the stop step.
-        view = settled(self._cluster, recent=True)
+        view = wait_until_settled(self._cluster, recent=True)
         # The node being replaced may be what makes the environment unhealthy.
         replaced = self._change.kind is Kind.REPLACE
         reasons = view.not_serving(but=remaining[0]) if replaced else view.blocking()
         if reasons:
             raise ChangeHalted(
-                f"{self._environment.name} is no longer healthy: {'; '.join(reasons[:TOLD_REASONS])}",
+                f"{self._environment.name} is no longer healthy: {'; '.join(reasons[:MAX_REASONS_SHOWN])}",
                 f"trivet status {self._environment.label}",
             )
-        order = ordered({name: view.roles[name] for name in view.roles if name in remaining})
+        order = order_nodes({name: view.roles[name] for name in view.roles if name in remaining})
         planned = [node.name for node in self.report.plan.nodes if node.name in remaining]
         if order[0].name != planned[0]:
             reason = f"updating {order[0].name} before {planned[0]}, which now {_reason(order, planned[0])}"
@@ -305,17 +314,17 @@ class Engine:
             self._listener(Replanned(reason))
         return order[0].name
 
-    def rotate(self, name: str, first: Step) -> None:
+    def update_node(self, name: str, first: Step) -> None:
         """Run one node's steps, starting at ``first``."""
-        steps = self._cluster.steps(name, self._change, self._owner, lambda text: self._tell(name, text))
+        steps = self._cluster.steps(name, self._change, self._owner, lambda text: self._log(name, text))
         sequence = self._change.steps
         for step in sequence[sequence.index(first) :]:
             self._begin(steps, name, step)
             try:
-                seconds = self._under_way.do(step.value, partial(steps.apply, step), node=name)
+                seconds = self._context.do(step.value, partial(steps.apply, step), node=name)
             except BaseException as error:
                 # Undo the drain if possible, whatever the error.
-                outcome = self._left(steps, name, step)
+                outcome = self._handle_failure(steps, name, step)
                 if isinstance(error, TrivetError):
                     raise self._halt_error(error, name, step, outcome) from error
                 raise
@@ -324,81 +333,81 @@ class Engine:
     def _begin(self, steps: Steps, name: str, step: Step) -> None:
         """Check a step's preconditions, then record its start."""
         try:
-            self._under_way.check_lease(step.value, node=name)
-            self._heed_stop(name)
+            self._context.check_lease(step.value, node=name)
+            self._check_stop_request(name)
             # Check before a replacement too: on resume, the machine may hold the last copy of a lost node's data.
             if step is Step.STOP:
-                self._check_others_serve(name, lambda view: view.against_stop(name))
+                self._check_others_serve(name, lambda view: view.stop_blockers(name))
             elif step is Step.REPLACE:
                 self._check_others_serve(name, lambda view: view.not_serving(but=name))
-            self._under_way.begin(step.value, node=name, majority=step not in BRINGS_BACK)
+            self._context.begin(step.value, node=name, majority=step not in BRING_BACK_STEPS)
         except LeaseHeld:
             raise
         except TrivetError as error:
-            raise self._halt_error(error, name, step, self._left(steps, name, step)) from error
+            raise self._halt_error(error, name, step, self._handle_failure(steps, name, step)) from error
 
-    def _heed_stop(self, name: str | None) -> None:
+    def _check_stop_request(self, name: str | None) -> None:
         """Raise ChangeStopped if a stop was requested and this is a safe point.
 
         Safe points are between nodes and before a node's services stop. With ``at_once``, every step is one.
         """
-        safe = name is None or not self._touched(name) or self._stop.at_once
-        if safe and (by := self._under_way.stopped_by()):
+        safe = name is None or not self._is_touched(name) or self._stop.at_once
+        if safe and (by := self._context.stopped_by()):
             raise ChangeStopped(f"stopped by {by}", f"trivet rollout resume {self._environment.label}")
 
-    def _check_others_serve(self, name: str, objections: Callable[[View], list[str]]) -> None:
+    def _check_others_serve(self, name: str, blockers: Callable[[ClusterState], list[str]]) -> None:
         """Halt if taking this node out would leave fewer than two nodes in service."""
-        reasons = objections(settled(self._cluster, enough=lambda state: not objections(state)))
+        reasons = blockers(wait_until_settled(self._cluster, enough=lambda state: not blockers(state)))
         if reasons:
             raise ChangeHalted(
                 f"cannot continue with {name} while another node is out of service: {'; '.join(reasons)}",
                 f"trivet status {self._environment.label}",
             )
 
-    def _touched(self, name: str) -> bool:
+    def _is_touched(self, name: str) -> bool:
         """Return whether the node's services have been stopped during its update."""
         progress = Progress.of(self._journal.lines)
         return progress.current == name and progress.current_touched
 
-    def _left(self, steps: Steps, name: str, step: Step) -> str:
+    def _handle_failure(self, steps: Steps, name: str, step: Step) -> str:
         """Undo the drain if the node is untouched, and describe the state that the node is left in."""
-        if self._touched(name):
-            return self._left_touched(name, step)
+        if self._is_touched(name):
+            return self._record_touched_failure(name, step)
         if Progress.of(self._journal.lines).current != name:
             return "nothing was changed"
         try:
-            self._under_way.check_lease(step.value, node=name)
+            self._context.check_lease(step.value, node=name)
             steps.undo_drain()
         except TrivetError as error:
             # Only log this error, so that it does not mask the original failure.
             self._journal.write("drain stands", node=name, error=error.message)
-            self._tell(name, f"the drain could not be undone: {error.message}")
+            self._log(name, f"the drain could not be undone: {error.message}")
             return "the drain could not be undone"
         self._journal.write("drain undone", node=name)
         return "the drain was undone, nothing was changed"
 
-    def _left_touched(self, name: str, step: Step) -> str:
+    def _record_touched_failure(self, name: str, step: Step) -> str:
         if step in (Step.UNDRAIN, Step.SOAK):
             self._journal.write("left in use", node=name, step=step.value)
             return "the node is back in service" if step is Step.SOAK else "the node may be back in service"
         self._journal.write("left drained", node=name)
         return "the node stays drained"
 
-    def _halt_error(self, error: TrivetError, name: str, step: Step, left: str) -> TrivetError:
+    def _halt_error(self, error: TrivetError, name: str, step: Step, outcome: str) -> TrivetError:
         error_type = type(error) if isinstance(error, ChangeStopped | LeaseHeld) else ChangeHalted
         label = self._environment.label
         alternative = "rollback" if self._change.kind is Kind.RESIZE else "abort"
         return error_type(
-            f"{name}: {labels.label(step)}: {error.message} ({left}; journal: {self._journal.id})",
+            f"{name}: {labels.label(step)}: {error.message} ({outcome}; journal: {self._journal.id})",
             error.next_command
             or f"trivet rollout status {label}; then trivet rollout resume {label}, or {alternative}",
         )
 
-    def _tell(self, name: str, text: str) -> None:
+    def _log(self, name: str, text: str) -> None:
         self._listener(Progressed(name, text))
 
 
-def current_step(progress: Progress, view: View) -> tuple[str, Step] | None:
+def current_step(progress: Progress, view: ClusterState) -> tuple[str, Step] | None:
     """Return the node and step at which an interrupted rollout resumes, or None if it was between nodes."""
     if progress.current is None:
         return None

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
-from trivet.changes.rollout.change import WHAT_HAPPENS, Change, Step
+from trivet.changes.rollout.change import STEP_DESCRIPTIONS, Change, Step
 from trivet.model import Balancer
 
 
@@ -63,7 +63,7 @@ class Refusal:
     next_command: str | None = None
 
 
-class Refusing(Protocol):
+class HasRefusals(Protocol):
     """A plan that can have failed preconditions."""
 
     @property
@@ -92,7 +92,7 @@ class Plan:
 
     def what_happens(self, step: Step) -> str:
         """Return the description of a step."""
-        return self.words.get(step, WHAT_HAPPENS[step])
+        return self.words.get(step, STEP_DESCRIPTIONS[step])
 
     @property
     def steps(self) -> tuple[Step, ...]:
@@ -149,7 +149,7 @@ class Plan:
         }
 
 
-def words_of(balancer: Balancer | None) -> dict[Step, str]:
+def balancer_step_descriptions(balancer: Balancer | None) -> dict[Step, str]:
     """Return the descriptions of the steps that differ behind a load balancer."""
     if balancer is None:
         return {}
@@ -161,7 +161,7 @@ def words_of(balancer: Balancer | None) -> dict[Step, str]:
     }
 
 
-def ordered(roles: Mapping[str, Roles]) -> tuple[PlannedNode, ...]:
+def order_nodes(roles: Mapping[str, Roles]) -> tuple[PlannedNode, ...]:
     """Order the nodes by how many roles they hold, fewest first, since each switchover adds latency.
 
     Ties keep the order of ``roles``, which is the inventory order.

@@ -24,7 +24,7 @@ class CorePriorities(Protocol):
         """Restore the priority of a node that returns to service."""
 
 
-class OwnCores:
+class DedicatedCores:
     """No-op priorities for machines that have their own cores."""
 
     def lower_runner_priority(self) -> AbstractContextManager[None]:
@@ -41,4 +41,4 @@ class OwnCores:
 
 
 def core_priorities(environment: Environment) -> CorePriorities:
-    return LabPriorities() if environment.provider == "incus" else OwnCores()
+    return LabPriorities() if environment.provider == "incus" else DedicatedCores()

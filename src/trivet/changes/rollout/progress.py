@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from trivet.changes.rollout.change import TAKES_OUT, Change, Step, is_rolling
+from trivet.changes.rollout.change import TAKE_OUT_STEPS, Change, Step, is_rolling
 from trivet.node.agent.journal import state_of
 
 
@@ -47,7 +47,7 @@ class Progress:
             kind, node = line["kind"], line.get("node")
             if kind == "begin":
                 current, step = node, Step(line["step"])
-                if step not in TAKES_OUT[:-1] and node not in touched:
+                if step not in TAKE_OUT_STEPS[:-1] and node not in touched:
                     touched.append(str(node))
             elif kind == "end" and line["step"] == Step.SOAK.value:
                 finished.append(str(node))
@@ -72,7 +72,7 @@ class Progress:
     @property
     def current_touched(self) -> bool:
         """Whether the current node's services were stopped."""
-        return self.current is not None and self.step not in TAKES_OUT[:-1]
+        return self.current is not None and self.step not in TAKE_OUT_STEPS[:-1]
 
     def resume_at(self, serves: bool) -> Step:
         """Return the step at which to resume the current node.

@@ -11,21 +11,21 @@ from typing import Any
 from trivet.changes.report import ReportFiles
 from trivet.changes.rollout.change import Change, Step, is_rolling
 from trivet.changes.rollout.cluster import Cluster, LiveCluster
-from trivet.changes.rollout.cluster_state import View
+from trivet.changes.rollout.cluster_state import ClusterState
 from trivet.changes.rollout.engine import Engine, Planner, RotationReport, check_input, current_step
-from trivet.changes.rollout.plan import Plan, PlannedNode, Refusing, words_of
+from trivet.changes.rollout.plan import HasRefusals, Plan, PlannedNode, balancer_step_descriptions
 from trivet.changes.rollout.progress import Progress, progress_of
-from trivet.changes.run.events import LeaseEvent, Listener, Progressed, Replanned, RunStarted, unheard
-from trivet.changes.run.journal import Journal, bring_together, changes, rolled_back
+from trivet.changes.run.events import LeaseEvent, Listener, Progressed, Replanned, RunStarted, ignore_event
+from trivet.changes.run.journal import Journal, list_changes, reconcile_journals, unclosed_rolled_back
 from trivet.changes.run.lease import HeldLease, run_owner
-from trivet.changes.run.report import write_report_of
+from trivet.changes.run.report import write_journal_report
 from trivet.changes.run.stop import StopRequest
 from trivet.errors import ChangeHalted, ChangeStopped, InputError
 from trivet.model import Environment
 from trivet.node.agent.journal import OPEN_STATES
 
 
-def refuse(plan: Refusing) -> None:
+def raise_if_refused(plan: HasRefusals) -> None:
     """Raise InputError if the plan has failed preconditions, listing all of them and the fix for the first."""
     if plan.refusals:
         raise InputError("; ".join(item.reason for item in plan.refusals), plan.refusals[0].next_command)
@@ -51,7 +51,7 @@ class Rotations:
     def __init__(
         self,
         environment: Environment,
-        listener: Listener = unheard,
+        listener: Listener = ignore_event,
         stop: StopRequest | None = None,
         connect: Callable[[Environment], AbstractContextManager[Cluster]] = LiveCluster,
     ) -> None:
@@ -115,11 +115,11 @@ class Rotations:
             if shown is None:
                 _check_packages(cluster, change)
             with cluster.attended():
-                plan = shown or self._agreed(cluster, change, None)
-                refuse(plan)
+                plan = shown or self._checked_plan(cluster, change, None)
+                raise_if_refused(plan)
                 with self._lease(cluster, change.purpose) as lease:
                     # Another change may have completed between planning and acquiring the lease.
-                    plan = self._agreed(cluster, change, plan)
+                    plan = self._checked_plan(cluster, change, plan)
                     return self._begin(cluster, lease, plan)
 
     def resume(self) -> RotationReport:
@@ -128,7 +128,7 @@ class Rotations:
         Raises:
             TrivetError: there is none, its runner is still alive, or it halts again.
         """
-        with self._continued("resume") as (cluster, lease, journal):
+        with self._take_over("resume") as (cluster, lease, journal):
             progress = Progress.of(journal.lines)
             view = cluster.view()
             current = current_step(progress, view)
@@ -146,7 +146,7 @@ class Rotations:
         Raises:
             TrivetError: there is none, its runner is still alive, or the node does not recover.
         """
-        with self._continued("abort") as (cluster, lease, journal):
+        with self._take_over("abort") as (cluster, lease, journal):
             progress = Progress.of(journal.lines)
             engine = self._reopen(cluster, lease, journal, progress)
             if progress.current is not None:
@@ -163,17 +163,19 @@ class Rotations:
         Raises:
             TrivetError: there is none, it is not a resize, or the rollback halts.
         """
-        with self._continued("roll back") as (cluster, lease, journal):
+        with self._take_over("roll back") as (cluster, lease, journal):
             progress = Progress.of(journal.lines)
             change = progress.change.rolled_back(journal.id, progress.touched)
             if progress.current is not None and not progress.current_touched:
-                cluster.steps(progress.current, change, self._owner, self._teller(progress.current)).undo_drain()
+                cluster.steps(progress.current, change, self._owner, self._node_logger(progress.current)).undo_drain()
             if not change.nodes:
                 journal.write("rolled back", by=self._owner)
-                return RotationReport(self._plan_of(journal), journal.path, lines=journal.lines)
-            current = self._way_back(progress, cluster.view())
+                return RotationReport(self._read_plan(journal), journal.path, lines=journal.lines)
+            current = self._rollback_start(progress, cluster.view())
             nodes = tuple(PlannedNode(name, "was changed") for name in change.nodes)
-            plan = Plan(self._environment.name, change, nodes, words=words_of(self._environment.balancer))
+            plan = Plan(
+                self._environment.name, change, nodes, words=balancer_step_descriptions(self._environment.balancer)
+            )
             report = self._begin(cluster, lease, plan, current)
             journal.write("rolled back", by=self._owner, journal=report.journal.stem)
             return report
@@ -184,13 +186,13 @@ class Rotations:
         The keys are those of ``trivet-agent journal list``, plus finished, current, step, remaining, held_by and lines.
         """
         with self._opened() as cluster:
-            summaries = changes(cluster.journals.summaries())
+            summaries = list_changes(cluster.journals.summaries())
             if not summaries:
                 return {}
             # Other kinds of change are reported too, but an unfinished rollout takes precedence.
             unfinished = [item for item in summaries if item["state"] in OPEN_STATES]
             chosen = min(unfinished or summaries[:1], key=lambda item: not is_rolling(item["change"]))
-            journal = Journal.reopened(self._environment.label, chosen["id"], cluster.journals)
+            journal = Journal.reopen(self._environment.label, chosen["id"], cluster.journals)
             return {
                 **chosen,
                 **progress_of(chosen["change"], journal.lines),
@@ -201,12 +203,12 @@ class Rotations:
     def check_open(self) -> None:
         """Raise InputError if there is no rollout to resume, abort or roll back."""
         with self._opened() as cluster:
-            self._open_journal(cluster)
+            self._unfinished_rollout(cluster)
 
     def history(self) -> list[dict[str, Any]]:
         """Return summaries of all changes recorded on the nodes, newest first."""
         with self._opened() as cluster:
-            return changes(cluster.journals.summaries())
+            return list_changes(cluster.journals.summaries())
 
     def behind(self, release: str) -> tuple[str, ...]:
         """Return the names of the nodes that do not run this Debian release yet."""
@@ -230,14 +232,14 @@ class Rotations:
             TrivetError: there is no such journal, or the files cannot be written.
         """
         with self._opened() as cluster:
-            known = [item["id"] for item in changes(cluster.journals.summaries())]
+            known = [item["id"] for item in list_changes(cluster.journals.summaries())]
             if not known or (journal and journal not in known):
                 raise InputError(
                     f"{self._environment.name} has no journal {journal}".rstrip(),
                     f"trivet rollout history {self._environment.label}",
                 )
-            reopened = Journal.reopened(self._environment.label, journal or known[0], cluster.journals)
-            return write_report_of(self._environment.label, reopened.id)
+            reopened = Journal.reopen(self._environment.label, journal or known[0], cluster.journals)
+            return write_journal_report(self._environment.label, reopened.id)
 
     def request_stop(self) -> str:
         """Ask the running change to stop at its next safe point, and return its journal id.
@@ -247,13 +249,13 @@ class Rotations:
         """
         with self._opened() as cluster:
             # The running change has the latest journal line. It may be a scale-out, which also stops between steps.
-            chosen = max(self._open_journals(cluster), key=lambda item: item["last"] or 0.0)
+            chosen = max(self._unfinished_changes(cluster), key=lambda item: item["last"] or 0.0)
             cluster.journals.request_stop(chosen["id"], self._owner)
             return str(chosen["id"])
 
-    def _agreed(self, cluster: Cluster, change: Change, shown: Plan | None) -> Plan:
+    def _checked_plan(self, cluster: Cluster, change: Change, shown: Plan | None) -> Plan:
         plan = Planner(cluster).plan(change, recent=True)
-        refuse(plan)
+        raise_if_refused(plan)
         for difference in plan.differences(shown) if shown else ():
             self._listener(Replanned(difference))
         return plan
@@ -267,8 +269,8 @@ class Rotations:
     ) -> RotationReport:
         if self._stop.by:
             raise ChangeStopped(f"stopped by {self._stop.by} before anything was changed")
-        bring_together(self._environment.label, cluster.journals)
-        for journal_id in rolled_back(cluster.journals.summaries()):
+        reconcile_journals(self._environment.label, cluster.journals)
+        for journal_id in unclosed_rolled_back(cluster.journals.summaries()):
             self._close(cluster, journal_id, "rolled back")
         journal = Journal.begin(self._environment.label, self._owner, cluster.journals)
         start_point = {"current": {"node": current[0], "step": current[1].value}} if current else {}
@@ -281,34 +283,36 @@ class Rotations:
 
     def _reopen(self, cluster: Cluster, lease: HeldLease, journal: Journal, progress: Progress) -> Engine:
         journal.write("resumed", majority=True, owner=self._owner)
-        plan = self._plan_of(journal)
+        plan = self._read_plan(journal)
         self._listener(RunStarted(journal.id, plan.change.purpose, plan.to_dict()))
         return Engine(cluster, lease, journal, plan, self._owner, self._listener, self._stop)
 
-    def _plan_of(self, journal: Journal) -> Plan:
+    def _read_plan(self, journal: Journal) -> Plan:
         plan = next(line for line in journal.lines if line["kind"] == "plan")["plan"]
         return Plan(
             plan["environment"],
             Change.from_dict(plan["change"]),
             tuple(PlannedNode(node["name"], node["reason"], tuple(node["actions"])) for node in plan["nodes"]),
             {step["step"]: step["expected_seconds"] for step in plan["steps"] if step["expected_seconds"] is not None},
-            words=words_of(self._environment.balancer),
+            words=balancer_step_descriptions(self._environment.balancer),
         )
 
     @contextmanager
-    def _continued(self, verb: str) -> Iterator[tuple[Cluster, HeldLease, Journal]]:
+    def _take_over(self, action: str) -> Iterator[tuple[Cluster, HeldLease, Journal]]:
         """Take over the lease of the interrupted rollout and reopen its journal."""
         with self._opened() as cluster, cluster.attended():
-            chosen = self._open_journal(cluster)
-            with self._lease(cluster, f"{verb}: {chosen['change'].get('summary', 'change')}", patience=True) as lease:
+            chosen = self._unfinished_rollout(cluster)
+            with self._lease(
+                cluster, f"{action}: {chosen['change'].get('summary', 'change')}", take_over=True
+            ) as lease:
                 # Read again under the lease, in case another operator resumed it in the meantime.
-                chosen = self._open_journal(cluster)
+                chosen = self._unfinished_rollout(cluster)
                 cluster.check(Change.from_dict(chosen["change"]).needs_machines)
-                yield cluster, lease, Journal.reopened(self._environment.label, chosen["id"], cluster.journals)
+                yield cluster, lease, Journal.reopen(self._environment.label, chosen["id"], cluster.journals)
 
-    def _open_journal(self, cluster: Cluster) -> dict[str, Any]:
+    def _unfinished_rollout(self, cluster: Cluster) -> dict[str, Any]:
         """Return the summary of the unfinished rollout, or raise InputError."""
-        unfinished = self._open_journals(cluster)
+        unfinished = self._unfinished_changes(cluster)
         for item in unfinished:
             if is_rolling(item["change"]):
                 return item
@@ -318,9 +322,9 @@ class Rotations:
             change.get("command"),
         )
 
-    def _open_journals(self, cluster: Cluster) -> list[dict[str, Any]]:
+    def _unfinished_changes(self, cluster: Cluster) -> list[dict[str, Any]]:
         """Return the unfinished changes, newest first. Raise InputError if there are none."""
-        unfinished = [item for item in changes(cluster.journals.summaries()) if item["state"] in OPEN_STATES]
+        unfinished = [item for item in list_changes(cluster.journals.summaries()) if item["state"] in OPEN_STATES]
         if not unfinished:
             raise InputError(
                 f"{self._environment.name} has no interrupted change",
@@ -330,9 +334,9 @@ class Rotations:
 
     def _close(self, cluster: Cluster, journal: str, kind: str) -> None:
         """Append the final line to another journal."""
-        Journal.reopened(self._environment.label, journal, cluster.journals).write(kind, by=self._owner)
+        Journal.reopen(self._environment.label, journal, cluster.journals).write(kind, by=self._owner)
 
-    def _way_back(self, progress: Progress, view: View) -> tuple[str, Step] | None:
+    def _rollback_start(self, progress: Progress, view: ClusterState) -> tuple[str, Step] | None:
         """Return where the current node's rollback starts. Switchover and drain are skipped if it is out of service."""
         if not progress.current_touched or progress.current is None:
             return None
@@ -340,10 +344,10 @@ class Rotations:
             return progress.current, Step.HAND_OVER
         return progress.current, Step.RESIZE if progress.current in view.unreachable else Step.STOP
 
-    def _bring_back(self, cluster: Cluster, engine: Engine, progress: Progress, view: View) -> None:
+    def _bring_back(self, cluster: Cluster, engine: Engine, progress: Progress, view: ClusterState) -> None:
         name = progress.current
         assert name is not None
-        steps = cluster.steps(name, progress.change, self._owner, self._teller(name))
+        steps = cluster.steps(name, progress.change, self._owner, self._node_logger(name))
         if not progress.current_touched:
             steps.undo_drain()
             return
@@ -356,10 +360,10 @@ class Rotations:
         if name in view.unreachable:
             steps.power_on()
         with engine.halting():
-            engine.rotate(name, progress.abort_at(serves=name not in view.out_of_service))
+            engine.update_node(name, progress.abort_at(serves=name not in view.out_of_service))
 
-    def _lease(self, cluster: Cluster, purpose: str, patience: bool = False) -> AbstractContextManager[HeldLease]:
-        return cluster.lease(self._owner, purpose, patience, lambda text: self._listener(LeaseEvent(text)))
+    def _lease(self, cluster: Cluster, purpose: str, take_over: bool = False) -> AbstractContextManager[HeldLease]:
+        return cluster.lease(self._owner, purpose, take_over, lambda text: self._listener(LeaseEvent(text)))
 
-    def _teller(self, name: str) -> Callable[[str], None]:
+    def _node_logger(self, name: str) -> Callable[[str], None]:
         return lambda text: self._listener(Progressed(name, text))

@@ -18,23 +18,23 @@ from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
 from trivet.node.specs.debian import Release
 
-HAND_OVER = ("database", "redis")
+SWITCHOVER_SERVICES = ("database", "redis")
 """Services whose roles move off the node, in order."""
-DRAIN = ("backup", "search", "rabbitmq")
+DRAIN_SERVICES = ("backup", "search", "rabbitmq")
 """Run after the drain flags are set and before waiting for requests in flight."""
-LET_GO = ("database", "redis")
+CLOSE_IDLE_SERVICES = ("database", "redis")
 """Run if connections to the drained node do not close by themselves."""
-BEFORE_STOP = ("redis", "search")
+BEFORE_STOP_SERVICES = ("redis", "search")
 """Run after the node stops forwarding traffic, just before its services stop."""
-BEHIND = ("search",)
+LATE_SERVICES = ("search",)
 """Services that start slowly and stay drained when the node returns. Stabilization warms up and undrains them."""
-CATCH_UP = ("files", "rabbitmq")
+CATCH_UP_SERVICES = ("files", "rabbitmq")
 """Run repeatedly during the readiness check."""
-USED = ("database", "rabbitmq")
+AFTER_UNDRAIN_SERVICES = ("database", "rabbitmq")
 """Run once every proxy uses the node again."""
-LOOK_AHEAD = ("database",)
+LOOK_AHEAD_SERVICES = ("database",)
 """Run after the node's services start, to prepare the updates of the other nodes."""
-UNDO = ("search", "rabbitmq")
+UNDO_SERVICES = ("search", "rabbitmq")
 """Run when the drain of an untouched node is undone."""
 
 # A whole hold must be shorter than the agents' automatic release, which in turn is shorter than client timeouts.
@@ -45,14 +45,14 @@ DRAIN_EXPIRES_SECONDS = 3600
 WATCH_SECONDS = 30.0
 # The part of IN_FLIGHT_SECONDS spent closing idle connections. The rest is for requests in flight.
 CLOSE_SECONDS = 3.0
-LEAST_IN_FLIGHT_SECONDS = 1.0
-TRIES = 3
+MIN_IN_FLIGHT_SECONDS = 1.0
+SWITCHOVER_ATTEMPTS = 3
 """Attempts at a switchover that finds connections in flight. Clients are watched again before each one."""
-LET_GO_SECONDS = 20.0
+IDLE_WAIT_SECONDS = 20.0
 """How long to wait for busy connections to a drained node to become idle."""
-TOLD_CLIENTS = 5
+MAX_CLIENTS_SHOWN = 5
 
-Tell = Callable[[str], None]
+LogFunction = Callable[[str], None]
 Result = TypeVar("Result")
 
 
@@ -82,7 +82,13 @@ class NodeContext:
     """The node being updated, with the helpers that service hooks use. ``owner`` is recorded with every flag."""
 
     def __init__(
-        self, environment: Environment, nodes: Nodes, node: Node, owner: str, tell: Tell, priorities: CorePriorities
+        self,
+        environment: Environment,
+        nodes: Nodes,
+        node: Node,
+        owner: str,
+        tell: LogFunction,
+        priorities: CorePriorities,
     ) -> None:
         self.environment = environment
         self.nodes = nodes
@@ -103,7 +109,7 @@ class NodeContext:
         """Run an agent command on every node that has an HAProxy, including web nodes."""
         return self.nodes.agents(self.environment.proxies, *arguments, timeout=timeout)
 
-    def answering_agents(self, *arguments: str, timeout: float = 30.0) -> dict[str, dict[str, Any]]:
+    def reachable_agents(self, *arguments: str, timeout: float = 30.0) -> dict[str, dict[str, Any]]:
         """Like :meth:`every_agent`, but skip other nodes that fail. Raise RemoteError if this node fails."""
 
         def query(node: Node) -> tuple[str, dict[str, Any] | None]:
@@ -114,10 +120,10 @@ class NodeContext:
                     raise
                 return node.name, None
 
-        responses = self.nodes.at_once(query, self.environment.proxies)
+        responses = self.nodes.in_parallel(query, self.environment.proxies)
         return {name: response for name, response in responses if response is not None}
 
-    def uncut(self, clients: ClientCommands, hand_over: Callable[[int], Result]) -> Result:
+    def switch_over_safely(self, clients: ClientCommands, switch_over: Callable[[int], Result]) -> Result:
         """Run a switchover unless it would disrupt a client, retrying if connections are still in flight.
 
         Persistent clients, such as crons and queue consumers, must first be seen idle outside a transaction. They can
@@ -129,17 +135,17 @@ class NodeContext:
         Raises:
             ChangeHalted: a client would be disrupted, or every attempt found connections in flight.
         """
-        for attempts_left in reversed(range(TRIES)):
-            newest = self.watched(clients)
+        for attempts_left in reversed(range(SWITCHOVER_ATTEMPTS)):
+            newest = self.wait_for_idle_clients(clients)
             try:
-                return hand_over(newest)
+                return switch_over(newest)
             except ConnectionsInFlight as halted:
                 if not attempts_left:
                     raise
                 self.tell(f"{halted.message}; nothing was changed, retrying")
         raise AssertionError("the last try returns or raises")
 
-    def watched(self, clients: ClientCommands) -> int:
+    def wait_for_idle_clients(self, clients: ClientCommands) -> int:
         """Wait until every client has disconnected or been idle outside a transaction.
 
         Queue consumers that hold a lock are stopped, as they are before a deploy.
@@ -152,7 +158,7 @@ class NodeContext:
         """
         response = self.agent(*clients.watch(WATCH_SECONDS), timeout=WATCH_SECONDS + 30)
         blocking, singletons = response["kept"], response["singletons"]
-        if singletons and not blocking and not self._end_consumers():
+        if singletons and not blocking and not self._stop_consumers():
             blocking = singletons
         if blocking:
             raise ChangeHalted(
@@ -165,7 +171,7 @@ class NodeContext:
             self.tell(f"{response['staying']} idle connections remain open until the server closes them")
         return int(response["newest"])
 
-    def _end_consumers(self) -> int:
+    def _stop_consumers(self) -> int:
         """Stop the queue consumers on all nodes and return their number. They restart automatically."""
         responses = self.every_agent("release", "end-consumers")
         if ended := sum(int(response["ended"]) for response in responses.values()):
@@ -174,11 +180,11 @@ class NodeContext:
 
     def let_go(self, clients: ClientCommands) -> None:
         """Close idle connections to the drained node. Clients with a lock or transaction are left to finish."""
-        response = self.agent(*clients.watch(LET_GO_SECONDS), timeout=LET_GO_SECONDS + 30)
+        response = self.agent(*clients.watch(IDLE_WAIT_SECONDS), timeout=IDLE_WAIT_SECONDS + 30)
         if blocking := response["kept"]:
             self.tell(f"waiting for {clients_text(blocking)}")
         if response["singletons"]:
-            self._end_consumers()
+            self._stop_consumers()
         if response["staying"]:
             self.agent(*clients.close(response["newest"], CLOSE_SECONDS))
 
@@ -205,7 +211,7 @@ class NodeContext:
         if in_flight:
             raise ConnectionsInFlight(
                 f"{in_flight} connections to {backend} did not finish within {IN_FLIGHT_SECONDS:.0f} s"
-                f"{self._who(clients)}",
+                f"{self._clients_suffix(clients)}",
                 self.status_command,
             )
         unsettled = [name for name, response in responses.items() if not response["settled"]]
@@ -222,12 +228,12 @@ class NodeContext:
             self.every_agent("proxy", "hold", backend)
             started = time.monotonic()
             self.agent(*clients.close(newest, CLOSE_SECONDS))
-            seconds = max(LEAST_IN_FLIGHT_SECONDS, IN_FLIGHT_SECONDS - (time.monotonic() - started))
+            seconds = max(MIN_IN_FLIGHT_SECONDS, IN_FLIGHT_SECONDS - (time.monotonic() - started))
         arguments = ("proxy", "hold", backend, "--wait", str(round(seconds, 3)))
         responses = self.every_agent(*arguments, timeout=seconds + 15)
         return sum(int(response["in_flight"]) for response in responses.values())
 
-    def _who(self, clients: ClientCommands) -> str:
+    def _clients_suffix(self, clients: ClientCommands) -> str:
         """Return a message suffix that lists the connected clients, or an empty string."""
         try:
             connected = self.agent(*clients.watch(0))["present"]
@@ -236,10 +242,10 @@ class NodeContext:
         return f": {clients_text(connected)}" if connected else ""
 
 
-def clients_text(words: Sequence[str]) -> str:
+def clients_text(descriptions: Sequence[str]) -> str:
     """Join the first few client descriptions for use in a message."""
-    more = f" and {len(words) - TOLD_CLIENTS} more" if len(words) > TOLD_CLIENTS else ""
-    return "; ".join(words[:TOLD_CLIENTS]) + more
+    more = f" and {len(descriptions) - MAX_CLIENTS_SHOWN} more" if len(descriptions) > MAX_CLIENTS_SHOWN else ""
+    return "; ".join(descriptions[:MAX_CLIENTS_SHOWN]) + more
 
 
 @dataclass(frozen=True)
@@ -253,16 +259,16 @@ class Upgrade:
     """Packages that the retained application releases need, such as ``php8.2-gmp``."""
 
 
-def _nothing(_on: NodeContext) -> None:
+def _no_op(_context: NodeContext) -> None:
     pass
 
 
-def _no_objection(_upgrade: Upgrade) -> Iterable[Refusal | str]:
+def _no_upgrade_issues(_upgrade: Upgrade) -> Iterable[Refusal | str]:
     return ()
 
 
-Act = Callable[[NodeContext], None]
-Judge = Callable[[Upgrade], Iterable[Refusal | str]]
+Hook = Callable[[NodeContext], None]
+UpgradeCheck = Callable[[Upgrade], Iterable[Refusal | str]]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -287,15 +293,15 @@ class ServiceHooks:
     """
 
     sessions: tuple[str, ...] = ()
-    hand_over: Act = _nothing
-    drain: Act = _nothing
+    hand_over: Hook = _no_op
+    drain: Hook = _no_op
     drained_in: tuple[str, ...] = ()
-    let_go: Act = _nothing
-    before_stop: Act = _nothing
-    warm: Act = _nothing
-    catch_up: Act = _nothing
+    let_go: Hook = _no_op
+    before_stop: Hook = _no_op
+    warm: Hook = _no_op
+    catch_up: Hook = _no_op
     used_in: tuple[str, ...] = ()
-    used: Act = _nothing
-    look_ahead: Act = _nothing
-    undo: Act = _nothing
-    judge_upgrade: Judge = _no_objection
+    used: Hook = _no_op
+    look_ahead: Hook = _no_op
+    undo: Hook = _no_op
+    judge_upgrade: UpgradeCheck = _no_upgrade_issues

@@ -8,7 +8,7 @@ import time
 from trivet.machines.remote import Nodes, Observation, observe
 from trivet.model import Node
 
-APART_SECONDS = 0.3
+STAGGER_SECONDS = 0.3
 """Delay between querying one node and the next, so that a request is slowed on at most one node."""
 RECENT_SECONDS = 5.0
 """Maximum age of a cached health check. A fresh one always runs before a node is stopped."""
@@ -20,18 +20,18 @@ class StatusCache:
     def __init__(self, nodes: Nodes) -> None:
         self._nodes = nodes
         self._last: Observation | None = None
-        self._began = 0.0
+        self._started = 0.0
 
     def look(self, heal_from: Node | None = None) -> Observation:
         """Run a health check. For ``heal_from``, see :func:`trivet.machines.remote.observe`."""
         started = time.monotonic()
-        observation = observe(self._nodes, pause_seconds=APART_SECONDS, heal_from=heal_from)
+        observation = observe(self._nodes, pause_seconds=STAGGER_SECONDS, heal_from=heal_from)
         if heal_from is None:
-            self._last, self._began = observation, started
+            self._last, self._started = observation, started
         return observation
 
     def recent(self) -> Observation:
         """Return the cached health check if it is recent enough, or run a new one."""
-        if self._last is not None and time.monotonic() - self._began < RECENT_SECONDS:
+        if self._last is not None and time.monotonic() - self._started < RECENT_SECONDS:
             return self._last
         return self.look()

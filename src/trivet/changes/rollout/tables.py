@@ -12,13 +12,13 @@ from trivet.machines.remote import Nodes
 from trivet.model import Node
 
 SYSTEM_SCHEMAS = ("mysql", "sys", "information_schema", "performance_schema")
-TOLD_TABLES = 5
-_OWN = f"t.TABLE_TYPE = 'BASE TABLE' AND t.TABLE_SCHEMA NOT IN ({', '.join(map(repr, SYSTEM_SCHEMAS))})"
+MAX_TABLES_SHOWN = 5
+_IS_USER_TABLE = f"t.TABLE_TYPE = 'BASE TABLE' AND t.TABLE_SCHEMA NOT IN ({', '.join(map(repr, SYSTEM_SCHEMAS))})"
 QUERY = (
     "SELECT t.TABLE_SCHEMA, t.TABLE_NAME, t.ENGINE, COUNT(c.CONSTRAINT_NAME)"
     " FROM information_schema.TABLES t LEFT JOIN information_schema.TABLE_CONSTRAINTS c"
     " ON c.TABLE_SCHEMA = t.TABLE_SCHEMA AND c.TABLE_NAME = t.TABLE_NAME AND c.CONSTRAINT_TYPE = 'PRIMARY KEY'"
-    f" WHERE {_OWN} GROUP BY t.TABLE_SCHEMA, t.TABLE_NAME, t.ENGINE"
+    f" WHERE {_IS_USER_TABLE} GROUP BY t.TABLE_SCHEMA, t.TABLE_NAME, t.ENGINE"
     " HAVING t.ENGINE <> 'InnoDB' OR COUNT(c.CONSTRAINT_NAME) = 0"
 )
 
@@ -26,27 +26,27 @@ QUERY = (
 def table_warnings(nodes: Nodes) -> tuple[str, ...]:
     """Return the warnings from the first node that responds, or none if no node does."""
     for node in nodes.environment.nodes:
-        rows = _rows(nodes, node)
+        rows = _query_tables(nodes, node)
         if rows is not None:
-            return warnings_of(rows)
+            return format_warnings(rows)
     return ()
 
 
-def warnings_of(rows: list[tuple[str, str, str, int]]) -> tuple[str, ...]:
+def format_warnings(rows: list[tuple[str, str, str, int]]) -> tuple[str, ...]:
     """Return one warning per kind of problem. Each row has the schema, table, engine and number of primary keys."""
     non_innodb = [f"{schema}.{table} ({engine})" for schema, table, engine, _ in rows if engine != "InnoDB"]
     keyless = [f"{schema}.{table}" for schema, table, engine, keys in rows if engine == "InnoDB" and not keys]
     warnings = []
     if non_innodb:
-        warnings.append(f"Galera does not replicate these non-InnoDB tables: {_some(non_innodb)}")
+        warnings.append(f"Galera does not replicate these non-InnoDB tables: {_abbreviate(non_innodb)}")
     if keyless:
         warnings.append(
-            f"Galera cannot keep these tables consistent because they have no primary key: {_some(keyless)}"
+            f"Galera cannot keep these tables consistent because they have no primary key: {_abbreviate(keyless)}"
         )
     return tuple(warnings)
 
 
-def _rows(nodes: Nodes, node: Node) -> list[tuple[str, str, str, int]] | None:
+def _query_tables(nodes: Nodes, node: Node) -> list[tuple[str, str, str, int]] | None:
     result = nodes.run(node, ["mariadb", "--no-defaults", "--batch", "--skip-column-names", "-e", QUERY], timeout=20)
     if result.code != 0:
         return None
@@ -54,6 +54,6 @@ def _rows(nodes: Nodes, node: Node) -> list[tuple[str, str, str, int]] | None:
     return [(row[0], row[1], row[2], int(row[3])) for row in rows if len(row) == 4]
 
 
-def _some(names: list[str]) -> str:
-    more = f" and {len(names) - TOLD_TABLES} more" if len(names) > TOLD_TABLES else ""
-    return ", ".join(names[:TOLD_TABLES]) + more
+def _abbreviate(names: list[str]) -> str:
+    more = f" and {len(names) - MAX_TABLES_SHOWN} more" if len(names) > MAX_TABLES_SHOWN else ""
+    return ", ".join(names[:MAX_TABLES_SHOWN]) + more

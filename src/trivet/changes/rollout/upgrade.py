@@ -10,10 +10,10 @@ from trivet.changes.rollout.service_hooks import Upgrade
 from trivet.changes.rollout.steps import SERVICE_HOOKS
 from trivet.model import Environment
 from trivet.node.specs.debian import RELEASES
-from trivet.node.specs.registry import SERVICES, present
+from trivet.node.specs.registry import SERVICES, enabled_services
 
 
-def judge_upgrade(
+def check_upgrade(
     environment: Environment, release: str, releases: Mapping[str, str], php_packages: frozenset[str] = frozenset()
 ) -> Iterator[Refusal | str]:
     """Yield the failed preconditions of a rolling upgrade as refusals, and warnings as strings.
@@ -34,7 +34,7 @@ def judge_upgrade(
             "and trivet web scale-out afterwards",
         )
     before = RELEASES[min(releases.values(), key=order.index, default=release)]
-    absent = {*SERVICES} - {*present(environment.terms)}
+    absent = {*SERVICES} - {*enabled_services(environment.terms)}
     for service, hooks in SERVICE_HOOKS.items():
         if service not in absent:
             yield from hooks.judge_upgrade(Upgrade(environment, before, RELEASES[release], php_packages))

@@ -9,7 +9,7 @@ from copy import copy
 from types import TracebackType
 from typing import Self
 
-from trivet.changes.run.events import Listener, unheard
+from trivet.changes.run.events import Listener, ignore_event
 from trivet.changes.run.lease import run_owner
 from trivet.changes.run.stop import StopRequest
 from trivet.machines.remote import Nodes
@@ -19,21 +19,23 @@ from trivet.model import Environment
 class Operation:
     """The actions of one kind of change. When used as a context manager, they share SSH connections."""
 
-    def __init__(self, environment: Environment, listener: Listener = unheard, stop: StopRequest | None = None) -> None:
+    def __init__(
+        self, environment: Environment, listener: Listener = ignore_event, stop: StopRequest | None = None
+    ) -> None:
         self._environment = environment
         self._listener = listener
         self._stop = stop or StopRequest()
         self._owner = run_owner()
-        self._open: Nodes | None = None
+        self._open_nodes: Nodes | None = None
 
     def __enter__(self) -> Self:
-        self._open = Nodes(self._environment)
+        self._open_nodes = Nodes(self._environment)
         return self
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        nodes, self._open = self._open, None
+        nodes, self._open_nodes = self._open_nodes, None
         if nodes is not None:
             nodes.__exit__(kind, error, trace)
 
@@ -44,9 +46,9 @@ class Operation:
         return other
 
     @contextmanager
-    def _opened(self) -> Iterator[Nodes]:
-        if self._open is not None:
-            yield self._open
+    def _connected(self) -> Iterator[Nodes]:
+        if self._open_nodes is not None:
+            yield self._open_nodes
             return
         with Nodes(self._environment) as nodes:
             yield nodes

@@ -14,7 +14,7 @@ from trivet.model import Node
 
 Line = dict[str, Any]
 
-MOST_BYTES = 64 * 1024
+MAX_COMMAND_BYTES = 64 * 1024
 """Size limit for the lines sent in one command. A remote command is one argument, which Linux limits to 128 KiB."""
 
 
@@ -49,7 +49,9 @@ class NodeJournals:
         return tuple(node.name for node in self._nodes.environment.nodes)
 
     def append(self, journal: str, lines: Mapping[str, list[Line]]) -> dict[str, str | None]:
-        batches = {name: _pieces([json.dumps(line) for line in node_lines]) for name, node_lines in lines.items()}
+        batches = {
+            name: _split_into_batches([json.dumps(line) for line in node_lines]) for name, node_lines in lines.items()
+        }
         acknowledged: dict[str, str | None] = {}
         for number in range(max(map(len, batches.values()), default=0)):
             commands = {
@@ -57,7 +59,7 @@ class NodeJournals:
                 for name, node_lines in batches.items()
                 if number < len(node_lines)
             }
-            responses = self._each(commands)
+            responses = self._run_agents(commands)
             for name in commands:
                 if name not in responses:
                     # The missing lines are sent again with the next line.
@@ -70,24 +72,25 @@ class NodeJournals:
     def read(self, journal: str) -> dict[str, list[Line]]:
         return {
             name: response["lines"]
-            for name, response in self._each(self._everywhere("journal", "read", journal)).items()
+            for name, response in self._run_agents(self._for_all_nodes("journal", "read", journal)).items()
         }
 
     def summaries(self) -> dict[str, list[dict[str, Any]]]:
         return {
-            name: response["journals"] for name, response in self._each(self._everywhere("journal", "list")).items()
+            name: response["journals"]
+            for name, response in self._run_agents(self._for_all_nodes("journal", "list")).items()
         }
 
     def request_stop(self, journal: str, by: str) -> tuple[str, ...]:
-        accepted_by = tuple(self._each(self._everywhere("journal", "stop", journal, "--by", by)))
+        accepted_by = tuple(self._run_agents(self._for_all_nodes("journal", "stop", journal, "--by", by)))
         if not accepted_by:
             raise TrivetError(f"cannot stop {journal}: no node accepted the stop request")
         return accepted_by
 
-    def _everywhere(self, *words: str) -> dict[str, list[str]]:
+    def _for_all_nodes(self, *words: str) -> dict[str, list[str]]:
         return {name: list(words) for name in self.nodes}
 
-    def _each(self, commands: Mapping[str, list[str]]) -> dict[str, dict[str, Any]]:
+    def _run_agents(self, commands: Mapping[str, list[str]]) -> dict[str, dict[str, Any]]:
         """Run one agent command per node in parallel. Return the responses of the nodes that did not fail."""
 
         def query(node: Node) -> tuple[str, dict[str, Any] | None]:
@@ -97,11 +100,11 @@ class NodeJournals:
                 return node.name, None
 
         targets = [node for node in self._nodes.environment.nodes if node.name in commands]
-        responses = self._nodes.at_once(query, targets)
+        responses = self._nodes.in_parallel(query, targets)
         return {name: response for name, response in responses if response is not None}
 
 
-def _pieces(lines: list[str]) -> list[list[str]]:
+def _split_into_batches(lines: list[str]) -> list[list[str]]:
     """Split lines into batches of at most MAX_COMMAND_BYTES. A longer line forms its own batch."""
     batches: list[list[str]] = []
     bytes_left = 0
@@ -109,7 +112,7 @@ def _pieces(lines: list[str]) -> list[list[str]]:
         size = len(shlex.quote(line).encode())
         if size > bytes_left:
             batches.append([])
-            bytes_left = MOST_BYTES
+            bytes_left = MAX_COMMAND_BYTES
         batches[-1].append(line)
         bytes_left -= size
     return batches

@@ -19,16 +19,16 @@ def journals_directory(label: str) -> Path:
 
 def journal_file(label: str, id: str) -> Path:
     """Return the path of a journal's local copy, or the path at which to create it."""
-    candidates = [directory / f"{id}.jsonl" for directory in _journal_folders(label)]
+    candidates = [directory / f"{id}.jsonl" for directory in _journal_directories(label)]
     return next((path for path in candidates if path.exists()), candidates[0])
 
 
 def journal_ids(label: str) -> set[str]:
     """Return the ids of the journals that have a local copy."""
-    return {path.stem for directory in _journal_folders(label) for path in directory.glob("*.jsonl")}
+    return {path.stem for directory in _journal_directories(label) for path in directory.glob("*.jsonl")}
 
 
-def _journal_folders(label: str) -> tuple[Path, Path]:
+def _journal_directories(label: str) -> tuple[Path, Path]:
     """Return the current journal directory and the one that earlier versions used."""
     return journals_directory(label), environment_directory(label) / "rotations"
 

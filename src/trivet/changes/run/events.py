@@ -158,7 +158,7 @@ class ProbeProgress(Event):
 Listener = Callable[[Event], None]
 
 
-def unheard(event: Event) -> None:
+def ignore_event(event: Event) -> None:
     """Discard the event. This is the default listener."""
 
 

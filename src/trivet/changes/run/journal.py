@@ -19,7 +19,7 @@ from typing import Any
 from trivet.changes.run.copies import JournalCopies, Line
 from trivet.changes.run.directories import journal_file, journals_directory
 from trivet.errors import ChangeHalted
-from trivet.node.agent.journal import KEPT_JOURNALS, OPEN_STATES, check_format, is_change, merge, read
+from trivet.node.agent.journal import OPEN_STATES, RETAINED_JOURNALS, check_format, is_change, merge, read
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +38,7 @@ class Journal:
         self.lines = lines
         self.stop_requested_by: str | None = None
         self._copies = copies
-        self._nodes_alone = False
+        self._local_only = False
         self._unsent: dict[str, list[Line]] = {name: [] for name in copies.nodes}
         path.parent.mkdir(parents=True, exist_ok=True)
 
@@ -54,7 +54,7 @@ class Journal:
         return cls(unused, copies, directory / f"{unused}.jsonl", [])
 
     @classmethod
-    def reopened(cls, label: str, id: str, copies: JournalCopies) -> Journal:
+    def reopen(cls, label: str, id: str, copies: JournalCopies) -> Journal:
         """Open an existing journal to continue it.
 
         Lines that exist only locally, for example after a network failure, are sent to the nodes with the next write.
@@ -62,7 +62,7 @@ class Journal:
         Raises:
             ChangeHalted: no majority of nodes is reachable, or the journal has a newer format.
         """
-        journal = cls.gathered(label, id, copies)
+        journal = cls.merge_copies(label, id, copies)
         try:
             check_format(journal.lines)
         except ValueError as error:
@@ -70,12 +70,12 @@ class Journal:
         return journal
 
     @classmethod
-    def gathered(cls, label: str, id: str, copies: JournalCopies) -> Journal:
+    def merge_copies(cls, label: str, id: str, copies: JournalCopies) -> Journal:
         """Merge all copies of a journal without checking its format. Requires a majority of nodes."""
         path = journal_file(label, id)
         local = read(path)
         node_copies = copies.read(id)
-        _need_majority(len(node_copies), copies, "read")
+        _require_majority(len(node_copies), copies, "read")
         lines = merge([*node_copies.values(), local])
         journal = cls(id, copies, path, lines)
         path.write_text("".join(json.dumps(line) + "\n" for line in lines), encoding="utf-8")
@@ -84,11 +84,11 @@ class Journal:
             journal._unsent[name] = [line for line in lines if line["seq"] not in present]
         return journal
 
-    def leave_nodes_alone(self) -> None:
+    def write_locally_only(self) -> None:
         """Write only to the local copy from now on: once the lease is lost, another runner may append to the nodes."""
-        self._nodes_alone = True
+        self._local_only = True
 
-    def spread(self) -> None:
+    def send_missing_lines(self) -> None:
         """Send each reachable node the lines that its copy lacks."""
         self._send({name: lines for name, lines in self._unsent.items() if lines})
 
@@ -107,11 +107,11 @@ class Journal:
             os.fsync(stream.fileno())
         for unsent in self._unsent.values():
             unsent.append(line)
-        if self._nodes_alone:
+        if self._local_only:
             return
         acknowledged = self._send(self._unsent)
         if majority:
-            _need_majority(acknowledged, self._copies, "written")
+            _require_majority(acknowledged, self._copies, "written")
 
     def _send(self, unsent: Mapping[str, list[Line]]) -> int:
         """Append to the nodes' copies and return how many nodes stored all lines."""
@@ -122,69 +122,78 @@ class Journal:
         return len(acknowledged)
 
 
-def bring_together(label: str, copies: JournalCopies) -> None:
+def reconcile_journals(label: str, copies: JournalCopies) -> None:
     """Complete the nodes' copies of earlier journals where they differ. Requires a majority of nodes.
 
     A killed runner may have written its last line to only one node, and a replacement machine has only the end of a
     journal. Replacing the next node could lose such a line, and a finished change would then appear interrupted.
     """
-    for name in _differing(copies.summaries()):
-        Journal.gathered(label, name, copies).spread()
+    for name in _divergent_journals(copies.summaries()):
+        Journal.merge_copies(label, name, copies).send_missing_lines()
 
 
-def _differing(listed: Mapping[str, list[dict[str, Any]]]) -> list[str]:
+def _divergent_journals(summaries_by_node: Mapping[str, list[dict[str, Any]]]) -> list[str]:
     """Return the ids of change journals whose copies differ, ignoring those old enough to have been pruned."""
     positions: dict[str, list[tuple[str, float | None]]] = {}
-    non_changes = {item["id"] for summaries in listed.values() for item in summaries if not is_change(item["change"])}
-    for summaries in listed.values():
+    non_changes = {
+        item["id"] for summaries in summaries_by_node.values() for item in summaries if not is_change(item["change"])
+    }
+    for summaries in summaries_by_node.values():
         for summary in summaries:
             if summary["id"] not in non_changes:
                 positions.setdefault(summary["id"], []).append((summary["state"], summary["last"]))
-    retained = sorted(positions)[-KEPT_JOURNALS:]
-    return [name for name in retained if len(positions[name]) < len(listed) or len(set(positions[name])) > 1]
+    retained = sorted(positions)[-RETAINED_JOURNALS:]
+    return [name for name in retained if len(positions[name]) < len(summaries_by_node) or len(set(positions[name])) > 1]
 
 
-def _need_majority(answers: int, copies: JournalCopies, what: str) -> None:
-    if answers <= len(copies.nodes) // 2:
+def _require_majority(node_count: int, copies: JournalCopies, action: str) -> None:
+    if node_count <= len(copies.nodes) // 2:
         raise ChangeHalted(
-            f"the journal could be {what} on only {answers} of {len(copies.nodes)} nodes; a majority is required"
+            f"the journal could be {action} on only {node_count} of {len(copies.nodes)} nodes; a majority is required"
         )
 
 
-def changes(listed: Mapping[str, list[dict[str, Any]]]) -> list[dict[str, Any]]:
+def list_changes(summaries_by_node: Mapping[str, list[dict[str, Any]]]) -> list[dict[str, Any]]:
     """Return the runs that are changes, newest first. An unfinished change blocks other changes."""
-    return [item for item in newest_first(listed) if is_change(item["change"])]
+    return [item for item in newest_first(summaries_by_node) if is_change(item["change"])]
 
 
-def newest_first(listed: Mapping[str, list[dict[str, Any]]]) -> list[dict[str, Any]]:
+def newest_first(summaries_by_node: Mapping[str, list[dict[str, Any]]]) -> list[dict[str, Any]]:
     """Merge the nodes' journal summaries, newest journal first.
 
     The copy with the latest line wins. A replacement machine lacks the plan, which is taken from another copy.
     """
     copies: dict[str, list[dict[str, Any]]] = {}
-    for summaries in listed.values():
+    for summaries in summaries_by_node.values():
         for summary in summaries:
             copies.setdefault(summary["id"], []).append(summary)
-    merged = [_whole(copies[name]) for name in sorted(copies, reverse=True)]
-    rolled_back_ids = _taken_back(merged)
+    merged = [_merge_summaries(copies[name]) for name in sorted(copies, reverse=True)]
+    rolled_back_ids = _rolled_back_ids(merged)
     return [{**item, "state": "rolled back"} if item["id"] in rolled_back_ids else item for item in merged]
 
 
-def rolled_back(listed: Mapping[str, list[dict[str, Any]]]) -> list[str]:
+def unclosed_rolled_back(summaries_by_node: Mapping[str, list[dict[str, Any]]]) -> list[str]:
     """Return the ids of journals that were rolled back but are still open because the runner died too early."""
     open_ids = {
-        summary["id"] for summaries in listed.values() for summary in summaries if summary["state"] in OPEN_STATES
+        summary["id"]
+        for summaries in summaries_by_node.values()
+        for summary in summaries
+        if summary["state"] in OPEN_STATES
     }
-    return [item["id"] for item in newest_first(listed) if item["state"] == "rolled back" and item["id"] in open_ids]
+    return [
+        item["id"]
+        for item in newest_first(summaries_by_node)
+        if item["state"] == "rolled back" and item["id"] in open_ids
+    ]
 
 
-def _taken_back(journals: list[dict[str, Any]]) -> set[str]:
+def _rolled_back_ids(journals: list[dict[str, Any]]) -> set[str]:
     """Return the ids of open journals that a completed rollback refers to."""
     rollback_targets = {item["change"].get("rolls_back") for item in journals if item["state"] == "done"}
     return {item["id"] for item in journals if item["id"] in rollback_targets and item["state"] in OPEN_STATES}
 
 
-def _whole(copies: list[dict[str, Any]]) -> dict[str, Any]:
+def _merge_summaries(copies: list[dict[str, Any]]) -> dict[str, Any]:
     newest = max(copies, key=lambda copy: copy["last"] or 0)
     planned = next((copy for copy in copies if copy["change"]), newest)
     seconds = max(copies, key=lambda copy: len(copy["seconds"]))["seconds"]

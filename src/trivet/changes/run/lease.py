@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from types import TracebackType
 from typing import Any, Protocol
 
-from trivet.changes.run.liveness_lock import alive, died_here
+from trivet.changes.run.liveness_lock import hold_liveness_lock, is_dead_local_run
 from trivet.errors import LeaseHeld, RemoteError
 from trivet.machines.remote import Nodes
 from trivet.node.health.facts import LeaseMode
@@ -58,10 +58,10 @@ class Holder:
 
     @property
     def summary(self) -> str:
-        return f"{self.owner} since {_moment(self.since)} ({self.purpose})"
+        return f"{self.owner} since {_short_time(self.since)} ({self.purpose})"
 
 
-def _moment(since: str) -> str:
+def _short_time(since: str) -> str:
     """Shorten a timestamp: drop the seconds, and the date if it is today."""
     day, _, clock = since.removesuffix(" UTC").rpartition(" ")
     hour = clock[:5]
@@ -90,33 +90,33 @@ class Lease:
         purpose: str,
         *,
         mode: LeaseMode = LeaseMode.HANDS_OFF,
-        patience: bool = False,
+        take_over: bool = False,
         at_once: bool = False,
-        tell: Callable[[str], None] = lambda text: None,
+        log: Callable[[str], None] = lambda text: None,
     ) -> None:
         self._nodes = nodes
         self._owner = owner
         self._purpose = purpose
         self._mode = mode
-        self._patience = patience
+        self._may_take_over = take_over
         self._at_once = at_once
-        self._life = ExitStack()
-        self._tell = tell
+        self._liveness_lock = ExitStack()
+        self._log = log
         self._ended = threading.Event()
-        self._refusal: str | None = None
-        self._good_until = 0.0
+        self._renewal_error: str | None = None
+        self._valid_until = 0.0
         self._thread = threading.Thread(target=self._renew, name="lease", daemon=True)
 
     def __enter__(self) -> Lease:
         requested_at = _now()
-        refusals = self._vote()
+        refusals = self._request_votes()
         if refusals is not None:
-            self._give_back()
-            if not self._patience:
-                raise self._held(votes(self._nodes, but=self._owner), refusals)
+            self._release()
+            if not self._may_take_over:
+                raise self._held_error(votes(self._nodes, but=self._owner), refusals)
             requested_at = self._take_over(refusals)
-        self._good_until = requested_at + LEASE_SECONDS - RENEW_SECONDS
-        self._life.enter_context(alive(self._owner))
+        self._valid_until = requested_at + LEASE_SECONDS - RENEW_SECONDS
+        self._liveness_lock.enter_context(hold_liveness_lock(self._owner))
         self._thread.start()
         return self
 
@@ -125,13 +125,13 @@ class Lease:
     ) -> None:
         self._ended.set()
         self._thread.join(timeout=RENEW_SECONDS)
-        self._give_back()
-        self._life.close()
+        self._release()
+        self._liveness_lock.close()
 
     def check(self) -> None:
         """Raise LeaseHeld if the lease could not be renewed, since another runner may have acquired it."""
-        if _now() > self._good_until:
-            raise LeaseHeld("the lease could not be renewed: " + (self._refusal or "no response"))
+        if _now() > self._valid_until:
+            raise LeaseHeld("the lease could not be renewed: " + (self._renewal_error or "no response"))
 
     def _take_over(self, refusals: str) -> float:
         """Acquire the lease once the previous owner's votes expire, and return the time of the request.
@@ -141,18 +141,18 @@ class Lease:
         """
         initial_votes = votes(self._nodes, but=self._owner)
         if not initial_votes:
-            raise self._held(initial_votes, refusals)
-        if self._at_once and all(died_here(owner, since) for owner, since in _owners(initial_votes)):
+            raise self._held_error(initial_votes, refusals)
+        if self._at_once and all(is_dead_local_run(owner, since) for owner, since in _owners(initial_votes)):
             for owner, _since in _owners(initial_votes):
-                self._give_back(owner)
+                self._release(owner)
             requested_at = _now()
-            if (refusal := self._vote()) is None:
-                self._tell(f"took over the lease from dead local process {next(iter(initial_votes.values())).owner}")
+            if (refusal := self._request_votes()) is None:
+                self._log(f"took over the lease from dead local process {next(iter(initial_votes.values())).owner}")
                 return requested_at
             refusals = refusal
         seconds_left = max(vote.expires for vote in initial_votes.values()) - time.time()
         holder = next(iter(initial_votes.values()))
-        self._tell(
+        self._log(
             f"{self._label} is locked by {holder.summary}; "
             f"taking over the lease in {max(seconds_left, 0):.0f} s unless it is renewed"
         )
@@ -164,28 +164,30 @@ class Lease:
                 name in initial_votes and vote.expires > initial_votes[name].expires
                 for name, vote in current_votes.items()
             ):
-                raise self._held(current_votes, refusals, "; the lease is still being renewed")
+                raise self._held_error(current_votes, refusals, "; the lease is still being renewed")
             requested_at = _now()
-            refusal = self._vote() if len(current_votes) <= len(self._nodes.environment.nodes) // 2 else refusals
+            refusal = (
+                self._request_votes() if len(current_votes) <= len(self._nodes.environment.nodes) // 2 else refusals
+            )
             if refusal is None:
-                self._tell(f"took over the expired lease from {holder.owner}")
+                self._log(f"took over the expired lease from {holder.owner}")
                 return requested_at
             refusals = refusal
-        raise self._held(votes(self._nodes, but=self._owner), refusals)
+        raise self._held_error(votes(self._nodes, but=self._owner), refusals)
 
-    def _held(self, given: Mapping[str, Holder], refusals: str, more: str = "") -> LeaseHeld:
+    def _held_error(self, node_votes: Mapping[str, Holder], refusals: str, suffix: str = "") -> LeaseHeld:
         """Build the error that names the lease holder, or the reasons why no majority granted the lease."""
-        holder = _majority_owner(given, self._nodes) or next(iter(given.values()), None)
+        holder = _majority_owner(node_votes, self._nodes) or next(iter(node_votes.values()), None)
         next_command = f"wait, or see: trivet activity runs {self._label}"
         if holder is None:
             return LeaseHeld(f"no majority of the nodes of {self._label} granted the lease: {refusals}", next_command)
-        return LeaseHeld(f"{self._label} is locked by {holder.summary}{more}", next_command)
+        return LeaseHeld(f"{self._label} is locked by {holder.summary}{suffix}", next_command)
 
     @property
     def _label(self) -> str:
         return self._nodes.environment.label
 
-    def _vote(self) -> str | None:
+    def _request_votes(self) -> str | None:
         environment = self._nodes.environment
         arguments = (
             "lease",
@@ -212,35 +214,35 @@ class Lease:
         while not self._ended.wait(RENEW_SECONDS):
             requested_at = _now()
             try:
-                self._refusal = self._vote()
+                self._renewal_error = self._request_votes()
             except Exception as error:  # keep the thread alive: check() relies on the time of the last success
-                self._refusal = str(error)
-            if self._refusal is None:
-                self._good_until = requested_at + LEASE_SECONDS - RENEW_SECONDS
+                self._renewal_error = str(error)
+            if self._renewal_error is None:
+                self._valid_until = requested_at + LEASE_SECONDS - RENEW_SECONDS
             elif (other := _majority_owner(votes(self._nodes), self._nodes)) and other.owner != self._owner:
                 # Not an outage: another run has taken over the lease and may already be acting.
-                self._good_until = 0.0
+                self._valid_until = 0.0
 
-    def _give_back(self, owner: str = "") -> None:
+    def _release(self, owner: str = "") -> None:
         argv = ["trivet-agent", "lease", "release", "--owner", owner or self._owner]
         for node in self._nodes.environment.nodes:
             self._nodes.run(node, argv, timeout=10)
 
 
-def _owners(given: Mapping[str, Holder]) -> list[tuple[str, str]]:
+def _owners(node_votes: Mapping[str, Holder]) -> list[tuple[str, str]]:
     """Return each owner with the time of its earliest vote."""
     earliest: dict[str, str] = {}
-    for vote in given.values():
+    for vote in node_votes.values():
         earliest[vote.owner] = min(vote.since, earliest.get(vote.owner, vote.since))
     return list(earliest.items())
 
 
 def votes(nodes: Nodes, but: str = "") -> dict[str, Holder]:
     """Return the current vote of each reachable node, excluding those for the owner ``but``."""
-    return {name: vote for name, vote in asked_votes(nodes).items() if vote is not None and vote.owner != but}
+    return {name: vote for name, vote in query_votes(nodes).items() if vote is not None and vote.owner != but}
 
 
-def asked_votes(nodes: Nodes) -> dict[str, Holder | None]:
+def query_votes(nodes: Nodes) -> dict[str, Holder | None]:
     """Return the vote of each reachable node, or None for a node that has not voted."""
     node_votes: dict[str, Holder | None] = {}
     for node in nodes.environment.nodes:
@@ -248,11 +250,11 @@ def asked_votes(nodes: Nodes) -> dict[str, Holder | None]:
             lease = nodes.agent(node, "lease", "show", timeout=15)["lease"]
         except RemoteError:
             continue
-        node_votes[node.name] = _vote_of(lease) if lease else None
+        node_votes[node.name] = _parse_vote(lease) if lease else None
     return node_votes
 
 
-def _vote_of(lease: Mapping[str, Any]) -> Holder:
+def _parse_vote(lease: Mapping[str, Any]) -> Holder:
     mode = lease.get("mode", LeaseMode.HANDS_OFF)
     return Holder(lease["owner"], lease["purpose"], lease["since_text"], lease["expires"], mode)
 
@@ -263,9 +265,9 @@ def lease_holder(nodes: Nodes) -> str | None:
     return vote.summary if vote else None
 
 
-def _majority_owner(given: Mapping[str, Holder], nodes: Nodes) -> Holder | None:
+def _majority_owner(node_votes: Mapping[str, Holder], nodes: Nodes) -> Holder | None:
     """Return one vote of the owner that has a majority, if any."""
-    for vote in given.values():
-        if sum(other.owner == vote.owner for other in given.values()) > len(nodes.environment.nodes) // 2:
+    for vote in node_votes.values():
+        if sum(other.owner == vote.owner for other in node_votes.values()) > len(nodes.environment.nodes) // 2:
             return vote
     return None

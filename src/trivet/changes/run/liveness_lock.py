@@ -10,19 +10,19 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from trivet.containers.locks import taken
+from trivet.containers.locks import try_lock
 from trivet.paths import state_directory
 
-MOMENT = "%Y-%m-%d %H:%M:%S UTC"
-CLOCKS_APART_SECONDS = 600.0
+TIME_FORMAT = "%Y-%m-%d %H:%M:%S UTC"
+MAX_CLOCK_SKEW_SECONDS = 600.0
 """Maximum gap between the lock file's mtime and the lease's start. Another host may have had the same name and pid."""
 
 
 @contextmanager
-def alive(owner: str) -> Iterator[None]:
+def hold_liveness_lock(owner: str) -> Iterator[None]:
     """Hold the run's lock file. The kernel releases the lock however the process exits."""
-    path = _file(owner)
-    handle = taken(path)
+    path = _lock_path(owner)
+    handle = try_lock(path)
     os.utime(path)
     try:
         yield
@@ -32,14 +32,14 @@ def alive(owner: str) -> Iterator[None]:
             os.close(handle)
 
 
-def died_here(owner: str, since: str) -> bool:
+def is_dead_local_run(owner: str, since: str) -> bool:
     """Return whether the run that acquired the lease at ``since`` was a local process that has died."""
-    path = _file(owner)
-    if not path.exists() or abs(path.stat().st_mtime - calendar.timegm(time.strptime(since, MOMENT))) > (
-        CLOCKS_APART_SECONDS
+    path = _lock_path(owner)
+    if not path.exists() or abs(path.stat().st_mtime - calendar.timegm(time.strptime(since, TIME_FORMAT))) > (
+        MAX_CLOCK_SKEW_SECONDS
     ):
         return False
-    handle = taken(path)
+    handle = try_lock(path)
     if handle is None:
         return False
     path.unlink()
@@ -47,5 +47,5 @@ def died_here(owner: str, since: str) -> bool:
     return True
 
 
-def _file(owner: str) -> Path:
+def _lock_path(owner: str) -> Path:
     return state_directory() / "alive" / owner.replace("/", "-")

@@ -13,7 +13,7 @@ from trivet.node.agent.journal import parse
 from trivet.probe.report import ProbeReport
 
 
-def write_report_of(label: str, journal: str, probe: ProbeReport | None = None) -> ReportFiles:
+def write_journal_report(label: str, journal: str, probe: ProbeReport | None = None) -> ReportFiles:
     """Write or overwrite a change's report from the local copy of its journal.
 
     Args:
@@ -55,12 +55,12 @@ class ReportWriter:
         if error is None or isinstance(error, Exception | KeyboardInterrupt):
             self._write(self.figures)
 
-    def _write(self, figures: ProbeReport | None) -> None:
+    def _write(self, probe_report: ProbeReport | None) -> None:
         """Write the report. A failure is only a notice, so that it cannot mask the change's own result or error."""
         if self._journal is None:
             return
         try:
-            files = write_report_of(self._label, self._journal, figures)
+            files = write_journal_report(self._label, self._journal, probe_report)
         except (TrivetError, OSError) as problem:
             self._listener(Noted(f"could not write the report: {problem}"))
         else:

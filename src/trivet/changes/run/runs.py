@@ -17,14 +17,14 @@ from typing import Any
 from trivet.changes.run.copies import Line, NodeJournals
 from trivet.changes.run.directories import journal_file, journal_ids
 from trivet.changes.run.journal import newest_first
-from trivet.changes.run.lease import asked_votes
+from trivet.changes.run.lease import query_votes
 from trivet.errors import InputError
 from trivet.machines.remote import Nodes
 from trivet.node.agent.journal import merge, read, summary
 
-BROKEN_OFF = "broken off"
+INTERRUPTED = "broken off"
 UNKNOWN = "unknown"
-OVER_STATES = ("done", "failed", "aborted", "rolled back", "refused")
+FINAL_STATES = ("done", "failed", "aborted", "rolled back", "refused")
 THIS_MACHINE = ""
 """Pseudo node name for the local copies of the journals."""
 
@@ -58,7 +58,7 @@ class RunSummary:
     @property
     def over(self) -> bool:
         """Whether the run has reached a final state."""
-        return self.state in OVER_STATES
+        return self.state in FINAL_STATES
 
     def to_dict(self) -> dict[str, Any]:
         """Return the summary as JSON data."""
@@ -81,31 +81,31 @@ def list_runs(nodes: Nodes, limit: int) -> tuple[RunSummary, ...]:
     """Return at most ``limit`` runs, newest first."""
     label = nodes.environment.label
     summaries_by_node = NodeJournals(nodes).summaries()
-    runs = newest_first({**summaries_by_node, THIS_MACHINE: _own_summaries(label, limit)})[:limit]
-    liveness = _Lives(nodes, runs)
+    runs = newest_first({**summaries_by_node, THIS_MACHINE: _local_summaries(label, limit)})[:limit]
+    liveness = _RunLiveness(nodes, runs)
     return tuple(_summary(item, liveness.state(item)) for item in runs)
 
 
 def read_run(nodes: Nodes, id: str) -> RunDetails:
     """Return one run with its journal. Raise InputError if no reachable node and no local copy has it."""
     label = nodes.environment.label
-    copies = [*NodeJournals(nodes).read(id).values(), _own_lines(label, id)]
+    copies = [*NodeJournals(nodes).read(id).values(), _local_lines(label, id)]
     lines = merge(copies)
     if not lines:
         raise InputError(f"{nodes.environment.name} has no run {id}", f"trivet activity runs {label}")
     item = summary(id, lines)
-    return RunDetails(_summary(item, _Lives(nodes, [item]).state(item)), tuple(lines))
+    return RunDetails(_summary(item, _RunLiveness(nodes, [item]).state(item)), tuple(lines))
 
 
-class _Lives:
+class _RunLiveness:
     """Determines whether unfinished runs are still alive, from the lease or, without one, from the process."""
 
-    def __init__(self, nodes: Nodes, found: list[dict[str, Any]]) -> None:
+    def __init__(self, nodes: Nodes, runs: list[dict[str, Any]]) -> None:
         self._label = nodes.environment.label
         self._owners: set[str] = set()
         self._known = False
-        if any(item["state"] == "running" for item in found):
-            node_votes = asked_votes(nodes)
+        if any(item["state"] == "running" for item in runs):
+            node_votes = query_votes(nodes)
             self._owners = {vote.owner for vote in node_votes.values() if vote is not None}
             self._known = len(node_votes) > len(nodes.environment.nodes) // 2
 
@@ -113,11 +113,11 @@ class _Lives:
         """Return a run's state, distinguishing running from interrupted if its journal is unfinished."""
         if item["state"] != "running" or item["owner"] in self._owners:
             return str(item["state"])
-        lines = _own_lines(self._label, item["id"])
+        lines = _local_lines(self._label, item["id"])
         process = next((line["process"] for line in lines if line.get("process")), None)
         if process is not None:
-            return "running" if _runs_here(process) else BROKEN_OFF
-        return BROKEN_OFF if self._known else UNKNOWN
+            return "running" if _is_running_locally(process) else INTERRUPTED
+        return INTERRUPTED if self._known else UNKNOWN
 
 
 def _summary(item: Mapping[str, Any], state: str) -> RunSummary:
@@ -136,17 +136,17 @@ def _summary(item: Mapping[str, Any], state: str) -> RunSummary:
     )
 
 
-def _own_summaries(label: str, limit: int) -> list[dict[str, Any]]:
+def _local_summaries(label: str, limit: int) -> list[dict[str, Any]]:
     """Return summaries of the newest local journals. Ids sort by start time."""
     names = sorted(journal_ids(label), reverse=True)
-    return [summary(name, _own_lines(label, name)) for name in names[:limit]]
+    return [summary(name, _local_lines(label, name)) for name in names[:limit]]
 
 
-def _own_lines(label: str, id: str) -> list[Line]:
+def _local_lines(label: str, id: str) -> list[Line]:
     return read(journal_file(label, id))
 
 
-def _runs_here(process: Mapping[str, Any]) -> bool:
+def _is_running_locally(process: Mapping[str, Any]) -> bool:
     if process["host"] != socket.gethostname():
         return False
     try:

@@ -38,7 +38,7 @@ class StepContext:
         try:
             self.lease.check()
         except LeaseHeld as error:
-            self.journal.leave_nodes_alone()
+            self.journal.write_locally_only()
             self.journal.write("lease lost", **subject, before=before, error=error.message)
             raise
 
@@ -56,7 +56,7 @@ class StepContext:
             node: None if the step applies to all nodes of the change at once.
             majority: raise ChangeHalted unless a majority of nodes stores the line.
         """
-        self.journal.write("begin", majority=majority, **_said(step, node, subject))
+        self.journal.write("begin", majority=majority, **_step_fields(step, node, subject))
         self.listener(StepStarted(step, node))
 
     def do(self, step: str, work: Callable[[], None], *, node: str | None = None, **subject: Any) -> float:
@@ -65,10 +65,10 @@ class StepContext:
         try:
             work()
         except BaseException as error:
-            self.journal.write("failed", **_said(step, node, subject), error=words(error))
+            self.journal.write("failed", **_step_fields(step, node, subject), error=error_text(error))
             raise
         seconds = round(time.monotonic() - started, 2)
-        self.journal.write("end", **_said(step, node, subject), seconds=seconds)
+        self.journal.write("end", **_step_fields(step, node, subject), seconds=seconds)
         self.listener(StepEnded(step, seconds, node))
         return seconds
 
@@ -78,16 +78,16 @@ class StepContext:
         try:
             yield
         except BaseException as error:
-            self.journal.write("halted", error=words(error), remaining=remaining())
+            self.journal.write("halted", error=error_text(error), remaining=remaining())
             raise
 
 
-def words(error: BaseException) -> str:
+def error_text(error: BaseException) -> str:
     """Return an error's message, or its type if the message is empty."""
     if isinstance(error, KeyboardInterrupt):
         return "interrupted by the operator"
     return str(error) or type(error).__name__
 
 
-def _said(step: str, node: str | None, subject: dict[str, Any]) -> dict[str, Any]:
-    return {**({} if node is None else {"node": node}), **subject, "step": step}
+def _step_fields(step: str, node: str | None, fields: dict[str, Any]) -> dict[str, Any]:
+    return {**({} if node is None else {"node": node}), **fields, "step": step}

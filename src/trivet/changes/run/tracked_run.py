@@ -18,14 +18,14 @@ from typing import Any
 from trivet.changes.run.copies import NodeJournals
 from trivet.changes.run.journal import Journal
 from trivet.changes.run.lease import HeldLease, Lease, run_owner
-from trivet.changes.run.steps import words
+from trivet.changes.run.steps import error_text
 from trivet.errors import LeaseHeld
 from trivet.machines.remote import Nodes
 from trivet.node.health.facts import LeaseMode
 
 
 @dataclass(slots=True)
-class Recorded:
+class TrackedRun:
     """A run in progress.
 
     Attributes:
@@ -42,9 +42,9 @@ class Recorded:
 
 
 @contextmanager
-def recorded(
+def track_run(
     nodes: Nodes, kind: str, purpose: str, *, mode: LeaseMode = LeaseMode.HANDS_OFF, leased: bool = True
-) -> Iterator[Recorded]:
+) -> Iterator[TrackedRun]:
     """Hold the environment's lease and record the run's start and outcome. Journal writes need no majority.
 
     Args:
@@ -58,14 +58,14 @@ def recorded(
     """
     owner = run_owner()
     if not leased:
-        with _written(nodes, kind, purpose, _Unleased(), owner) as run:
+        with _journaled(nodes, kind, purpose, _NoLease(), owner) as run:
             yield run
         return
-    with Lease(nodes, owner, purpose, mode=mode) as lease, _written(nodes, kind, purpose, lease, owner) as run:
+    with Lease(nodes, owner, purpose, mode=mode) as lease, _journaled(nodes, kind, purpose, lease, owner) as run:
         yield run
 
 
-class _Unleased:
+class _NoLease:
     """Placeholder lease for an environment without a majority of agents, where no run can acquire one."""
 
     def check(self) -> None:
@@ -73,31 +73,31 @@ class _Unleased:
 
 
 @contextmanager
-def _written(nodes: Nodes, kind: str, purpose: str, lease: HeldLease, owner: str) -> Iterator[Recorded]:
+def _journaled(nodes: Nodes, kind: str, purpose: str, lease: HeldLease, owner: str) -> Iterator[TrackedRun]:
     environment = nodes.environment
     journal = Journal.begin(environment.label, owner, NodeJournals(nodes))
     names = [node.name for node in environment.machines]
     change = {"kind": kind, "summary": purpose, "nodes": names, "resumable": False}
-    process = _process() if isinstance(lease, _Unleased) else None
+    process = _current_process() if isinstance(lease, _NoLease) else None
     journal.write("plan", owner=owner, plan={"environment": environment.name, "change": change}, process=process)
-    run = Recorded(lease, owner, journal.id)
+    run = TrackedRun(lease, owner, journal.id)
     started = time.monotonic()
     try:
         yield run
     except BaseException as error:
         if isinstance(error, LeaseHeld):
-            journal.leave_nodes_alone()
-        journal.write("run failed", error=words(error), **_end(run, started))
+            journal.write_locally_only()
+        journal.write("run failed", error=error_text(error), **_outcome_fields(run, started))
         raise
     if run.failure:
-        journal.write("run failed", error=run.failure, **_end(run, started))
+        journal.write("run failed", error=run.failure, **_outcome_fields(run, started))
     else:
-        journal.write("done", **_end(run, started))
+        journal.write("done", **_outcome_fields(run, started))
 
 
-def _end(run: Recorded, began: float) -> dict[str, Any]:
-    return {"seconds": round(time.monotonic() - began, 1), "result": run.result}
+def _outcome_fields(run: TrackedRun, started: float) -> dict[str, Any]:
+    return {"seconds": round(time.monotonic() - started, 1), "result": run.result}
 
 
-def _process() -> dict[str, Any]:
+def _current_process() -> dict[str, Any]:
     return {"host": socket.gethostname(), "pid": os.getpid()}

@@ -15,18 +15,25 @@ from typing import Any
 
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.rollout.priorities import core_priorities
-from trivet.changes.rollout.rotations import refuse
+from trivet.changes.rollout.rotations import raise_if_refused
 from trivet.changes.run.base import Operation
 from trivet.changes.run.copies import NodeJournals
-from trivet.changes.run.events import LeaseEvent, Listener, Noted, Progressed, RunStarted, unheard
-from trivet.changes.run.journal import Journal, changes
+from trivet.changes.run.events import LeaseEvent, Listener, Noted, Progressed, RunStarted, ignore_event
+from trivet.changes.run.journal import Journal, list_changes
 from trivet.changes.run.lease import Lease
 from trivet.changes.run.steps import StepContext
 from trivet.changes.run.stop import StopRequest
-from trivet.changes.scaling.journal import gone_through, open_journal, plan_of, rolling, seconds_of, snapshot
+from trivet.changes.scaling.journal import (
+    find_completed_journal,
+    open_journal,
+    read_completed_plan,
+    read_durations,
+    snapshot,
+)
+from trivet.changes.scaling.journal import rollout_refusals as rolling
 from trivet.changes.scaling.plan import SCALE_IN, SCALE_OUT, InStep, OutStep, ScalePlan, plan_scale_in, plan_scale_out
-from trivet.changes.scaling.record import Progress, Record, WebHost
-from trivet.changes.scaling.steps import ScalingSteps, check_memory, wrong
+from trivet.changes.scaling.record import Progress, WebHost, WebNodeRecord
+from trivet.changes.scaling.steps import ScalingSteps, check_memory, describe_problems
 from trivet.errors import ChangeHalted, ChangeStopped, InputError, TrivetError
 from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.secrets import check_secrets
@@ -36,8 +43,8 @@ from trivet.model import Environment, labels
 from trivet.model.size import size_named
 
 # The minimum for two PHP processes. The base role enforces the same limit.
-SMALLEST_WEB_NODE_MIB = 768
-TOLD_REASONS = 4
+MIN_WEB_NODE_MIB = 768
+MAX_REASONS_SHOWN = 4
 # On a busy machine, collecting facts can time out briefly.
 SETTLE_SECONDS = 90.0
 
@@ -58,7 +65,7 @@ class ScaleReport:
 
 
 @dataclass(frozen=True, slots=True)
-class _Intent:
+class _PendingWork:
     """The work that remains. ``ended`` is the journal of an interrupted run that had completed all steps."""
 
     plan: ScalePlan
@@ -71,9 +78,9 @@ class _Intent:
 
 
 @dataclass(frozen=True, slots=True)
-class _Run:
+class _RunContext:
     plan: ScalePlan
-    record: Record
+    record: WebNodeRecord
     under_way: StepContext
     nodes: Nodes
     report: ScaleReport
@@ -90,8 +97,8 @@ class _Scaling(Operation):
 
     def plan(self) -> ScalePlan:
         """Return the plan, including any failed preconditions. Changes nothing."""
-        with self._opened() as nodes:
-            intent = self._agreed(Record(self._environment), nodes)
+        with self._connected() as nodes:
+            intent = self._pending_work(WebNodeRecord(self._environment), nodes)
         intent.tell(self._listener)
         return intent.plan
 
@@ -101,71 +108,71 @@ class _Scaling(Operation):
         Args:
             shown: the plan that the operator confirmed. The change is refused if its nodes now differ.
         """
-        with self._opened() as nodes:
-            shown = shown or self._agreed(Record(self._environment), nodes).plan
-            refuse(shown)
+        with self._connected() as nodes:
+            shown = shown or self._pending_work(WebNodeRecord(self._environment), nodes).plan
+            raise_if_refused(shown)
             with self._lease(nodes, shown) as lease, core_priorities(self._environment).lower_runner_priority():
                 # The record or the inventory may have changed between planning and acquiring the lease.
-                self._environment = self._loaded()
-                record = Record(self._environment)
-                intent = self._agreed(record, nodes)
-                refuse(intent.plan)
-                self._refuse_others(shown, intent.plan)
+                self._environment = self._reload_environment()
+                record = WebNodeRecord(self._environment)
+                intent = self._pending_work(record, nodes)
+                raise_if_refused(intent.plan)
+                self._check_same_nodes(shown, intent.plan)
                 if intent.ended is not None:
                     intent.tell(self._listener)
-                    return self._ended(intent.plan, record, intent.ended, nodes)
-                return self._applied(intent.plan, record, lease, nodes)
+                    return self._finish_completed(intent.plan, record, intent.ended, nodes)
+                return self._execute(intent.plan, record, lease, nodes)
 
-    def _agreed(self, record: Record, nodes: Nodes) -> _Intent:
+    def _pending_work(self, record: WebNodeRecord, nodes: Nodes) -> _PendingWork:
         copies = NodeJournals(nodes)
-        journals = changes(copies.summaries())
+        journals = list_changes(copies.summaries())
         rollout_refusals = rolling(self._environment, journals)
-        if completed := gone_through(self._environment, journals, copies, self._command()):
-            return _Intent(replace(plan_of(completed), refusals=rollout_refusals), completed)
-        plan = self._planned(record)
-        return _Intent(replace(plan, refusals=rollout_refusals or self._unhealthy(plan, nodes)))
+        if completed := find_completed_journal(self._environment, journals, copies, self._command()):
+            return _PendingWork(replace(read_completed_plan(completed), refusals=rollout_refusals), completed)
+        plan = self._build_plan(record)
+        return _PendingWork(replace(plan, refusals=rollout_refusals or self._health_refusals(plan, nodes)))
 
-    def _refuse_others(self, shown: ScalePlan, plan: ScalePlan) -> None:
+    def _check_same_nodes(self, shown: ScalePlan, plan: ScalePlan) -> None:
         if plan.names != shown.names:
             raise InputError(
                 f"another run changed the web nodes: the planned {shown.purpose} would now be a {plan.purpose}",
                 f"{self._command()} --plan",
             )
 
-    def _applied(self, plan: ScalePlan, record: Record, lease: Lease, nodes: Nodes) -> ScaleReport:
+    def _execute(self, plan: ScalePlan, record: WebNodeRecord, lease: Lease, nodes: Nodes) -> ScaleReport:
         copies = NodeJournals(nodes)
         journal, continued = open_journal(self._environment, copies, plan, self._owner, self._command())
         if not continued:
             journal.write("snapshot", **snapshot(nodes.of(self._environment), "before"))
-        self._listener(_began(plan, journal))
+        self._listener(_started_event(plan, journal))
         context = StepContext(lease, journal, self._listener, self._stop)
-        run = _Run(plan, record, context, nodes, ScaleReport(plan, journal.path))
+        run = _RunContext(plan, record, context, nodes, ScaleReport(plan, journal.path))
         with context.halting(lambda: list(plan.names)):
             started = time.monotonic()
             self._run(run)
-            self._settle(record, plan.names)
-            journal.write("snapshot", **snapshot(nodes.of(self._loaded()), "after"))
+            self._record_complete(record, plan.names)
+            journal.write("snapshot", **snapshot(nodes.of(self._reload_environment()), "after"))
             run.report.seconds = time.monotonic() - started
             journal.write("done", seconds=round(run.report.seconds, 1))
         return run.report
 
-    def _ended(self, plan: ScalePlan, record: Record, journal: Journal, nodes: Nodes) -> ScaleReport:
+    def _finish_completed(self, plan: ScalePlan, record: WebNodeRecord, journal: Journal, nodes: Nodes) -> ScaleReport:
         """Finish the record and journal of an interrupted run that had completed all steps."""
-        seconds, steps = seconds_of(journal)
-        self._listener(_began(plan, journal))
+        seconds, steps = read_durations(journal)
+        self._listener(_started_event(plan, journal))
         journal.write("resumed", majority=True, owner=self._owner)
-        self._settle(record, plan.names)
-        journal.write("snapshot", **snapshot(nodes.of(self._loaded()), "after"))
+        self._record_complete(record, plan.names)
+        journal.write("snapshot", **snapshot(nodes.of(self._reload_environment()), "after"))
         journal.write("done", seconds=round(seconds, 1))
         return ScaleReport(plan, journal.path, seconds, steps)
 
-    def _planned(self, record: Record) -> ScalePlan:
+    def _build_plan(self, record: WebNodeRecord) -> ScalePlan:
         raise NotImplementedError
 
-    def _run(self, run: _Run) -> None:
+    def _run(self, run: _RunContext) -> None:
         raise NotImplementedError
 
-    def _settle(self, record: Record, names: tuple[str, ...]) -> None:
+    def _record_complete(self, record: WebNodeRecord, names: tuple[str, ...]) -> None:
         """Record the change as complete. Idempotent."""
         raise NotImplementedError
 
@@ -179,14 +186,14 @@ class _Scaling(Operation):
             nodes,
             self._owner,
             plan.purpose,
-            patience=plan.continued,
-            tell=lambda text: self._listener(LeaseEvent(text)),
+            take_over=plan.continued,
+            log=lambda text: self._listener(LeaseEvent(text)),
         )
 
-    def _loaded(self) -> Environment:
+    def _reload_environment(self) -> Environment:
         return load_environment(str(self._environment.inventory))
 
-    def _unhealthy(self, plan: ScalePlan, nodes: Nodes) -> tuple[Refusal, ...]:
+    def _health_refusals(self, plan: ScalePlan, nodes: Nodes) -> tuple[Refusal, ...]:
         """Refuse an unhealthy environment. The nodes being added or removed may be broken."""
         deadline = time.monotonic() + SETTLE_SECONDS
         current_nodes = nodes.of(self._environment)
@@ -194,14 +201,14 @@ class _Scaling(Operation):
             findings = [item for item in observe(current_nodes).verdict.findings if item.node not in plan.names]
             # Slow responses are the reason to scale out, so they do not block it.
             findings = [item for item in findings if not (item.late and plan.kind == SCALE_OUT)]
-            reasons = wrong(findings)
+            reasons = describe_problems(findings)
             is_transient = all(item.may_pass for item in findings)
             if not reasons or not is_transient or time.monotonic() > deadline:
                 break
             time.sleep(2)
         if not reasons:
             return ()
-        details = "; ".join(reasons[:TOLD_REASONS])
+        details = "; ".join(reasons[:MAX_REASONS_SHOWN])
         return (
             Refusal(
                 f"{self._environment.name} is not healthy, so web nodes cannot be added or removed: {details}",
@@ -209,10 +216,10 @@ class _Scaling(Operation):
             ),
         )
 
-    def _step(self, run: _Run, step: str, work: Callable[[ScalingSteps], None]) -> None:
+    def _step(self, run: _RunContext, step: str, work: Callable[[ScalingSteps], None]) -> None:
         """Run one step against the current inventory. Raise ChangeHalted if it fails."""
         run.under_way.check_lease(step)
-        self._heed_stop(run)
+        self._check_stop_request(run)
         names = list(run.plan.names)
         fields: dict[str, Any] = {"node": ", ".join(names), "nodes": names}
         run.under_way.begin(step, **fields)
@@ -225,14 +232,14 @@ class _Scaling(Operation):
                 self._command(),
             ) from error
 
-    def _do(self, run: _Run, work: Callable[[ScalingSteps], None]) -> None:
+    def _do(self, run: _RunContext, work: Callable[[ScalingSteps], None]) -> None:
         def log(subject: str, text: str) -> None:
             self._listener(Progressed(subject, text))
 
-        environment = self._loaded()
+        environment = self._reload_environment()
         work(ScalingSteps(environment, run.nodes.of(environment), run.plan.names, self._owner, log))
 
-    def _heed_stop(self, run: _Run) -> None:
+    def _check_stop_request(self, run: _RunContext) -> None:
         if by := run.under_way.stopped_by():
             raise ChangeStopped(
                 f"stopped by {by} (the other nodes keep serving; repeat the command to resume; "
@@ -241,7 +248,7 @@ class _Scaling(Operation):
             )
 
 
-def _began(plan: ScalePlan, journal: Journal) -> RunStarted:
+def _started_event(plan: ScalePlan, journal: Journal) -> RunStarted:
     suffix = " (resumed)" if plan.continued else ""
     return RunStarted(journal.id, f"{plan.purpose}{suffix}", plan.to_dict())
 
@@ -262,18 +269,18 @@ class ScaleOut(_Scaling):
         *,
         size: str | None = None,
         given: Mapping[str, str] | None = None,
-        listener: Listener = unheard,
+        listener: Listener = ignore_event,
         stop: StopRequest | None = None,
     ) -> None:
         super().__init__(environment, count, listener, stop)
         self._size = size or environment.size
         self._given = dict(given or {})
 
-    def _planned(self, record: Record) -> ScalePlan:
+    def _build_plan(self, record: WebNodeRecord) -> ScalePlan:
         plan = plan_scale_out(self._environment, record, self._count, self._size, self._given)
         size_named(self._size)
         if not all(host.given for host in plan.nodes):
-            check_memory(provider_for(self._environment), self._size, SMALLEST_WEB_NODE_MIB)
+            check_memory(provider_for(self._environment), self._size, MIN_WEB_NODE_MIB)
         check_secrets(self._environment)
         return plan
 
@@ -286,20 +293,20 @@ class ScaleOut(_Scaling):
             argv += ["--host", f"{name}={address}"]
         return " ".join([*argv, "--web", str(self._count)])
 
-    def _run(self, run: _Run) -> None:
+    def _run(self, run: _RunContext) -> None:
         plan, record = run.plan, run.record
         self._step(run, OutStep.CREATE, lambda steps: self._create(plan, record, steps))
         self._step(run, OutStep.ADMIT, lambda steps: steps.grant_access())
         self._step(run, OutStep.CONFIGURE, lambda steps: steps.configure())
         self._step(run, OutStep.GATE, lambda steps: steps.check_readiness())
-        record.progressed(plan.names, Progress.ENTERING)
+        record.set_progress(plan.names, Progress.ENTERING)
         self._step(run, OutStep.ENTER, lambda steps: steps.enter())
         self._step(run, OutStep.VERDICT, lambda steps: steps.check_health(may_be_late=True))
 
-    def _settle(self, record: Record, names: tuple[str, ...]) -> None:
-        record.progressed(names, Progress.SERVING)
+    def _record_complete(self, record: WebNodeRecord, names: tuple[str, ...]) -> None:
+        record.set_progress(names, Progress.SERVING)
 
-    def _create(self, plan: ScalePlan, record: Record, steps: ScalingSteps) -> None:
+    def _create(self, plan: ScalePlan, record: WebNodeRecord, steps: ScalingSteps) -> None:
         """Create or check each machine and record it immediately, since only recorded nodes can be removed again."""
         recorded = {host.name for host in record.hosts}
         steps.check_given_hosts([host for host in plan.nodes if host.given and host.name not in recorded])
@@ -339,30 +346,30 @@ class ScaleIn(_Scaling):
         environment: Environment,
         count: int,
         *,
-        listener: Listener = unheard,
+        listener: Listener = ignore_event,
         stop: StopRequest | None = None,
     ) -> None:
         super().__init__(environment, count, listener, stop)
 
-    def _planned(self, record: Record) -> ScalePlan:
+    def _build_plan(self, record: WebNodeRecord) -> ScalePlan:
         check_secrets(self._environment)
         return plan_scale_in(self._environment, record, self._count)
 
     def _command(self) -> str:
         return f"trivet web {SCALE_IN} {self._environment.label} --web {self._count}"
 
-    def _run(self, run: _Run) -> None:
+    def _run(self, run: _RunContext) -> None:
         plan, record = run.plan, run.record
         # Marking a joining or leaving node as draining would add it to the proxies again.
         in_proxies = [host.name for host in plan.nodes if host.progress not in (Progress.JOINING, Progress.LEAVING)]
         if in_proxies:
-            record.progressed(in_proxies, Progress.DRAINING)
+            record.set_progress(in_proxies, Progress.DRAINING)
             self._step(run, InStep.DRAIN, lambda steps: steps.drain())
-        record.progressed(plan.names, Progress.LEAVING)
+        record.set_progress(plan.names, Progress.LEAVING)
         self._step(run, InStep.LEAVE, lambda steps: steps.update_proxies())
         self._step(run, InStep.REMOVE, lambda steps: steps.remove(plan.nodes))
         self._step(run, InStep.FORGET, lambda steps: steps.update_members())
         self._step(run, InStep.VERDICT, lambda steps: steps.check_health())
 
-    def _settle(self, record: Record, names: tuple[str, ...]) -> None:
+    def _record_complete(self, record: WebNodeRecord, names: tuple[str, ...]) -> None:
         record.remove(names)

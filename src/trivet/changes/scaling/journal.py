@@ -11,11 +11,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from trivet.changes.rollout.change import is_rolling
-from trivet.changes.rollout.cluster_state import view_of
+from trivet.changes.rollout.cluster_state import build_cluster_state
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.run.copies import JournalCopies
-from trivet.changes.run.journal import Journal, changes
-from trivet.changes.scaling.plan import SCALE_IN, SCALE_OUT, WHAT_HAPPENS, InStep, ScalePlan, machine_of
+from trivet.changes.run.journal import Journal, list_changes
+from trivet.changes.scaling.plan import SCALE_IN, SCALE_OUT, STEP_DESCRIPTIONS, InStep, ScalePlan, machine_of
 from trivet.changes.scaling.record import Progress, WebHost
 from trivet.machines.remote import Nodes, observe
 from trivet.model import Environment
@@ -34,15 +34,15 @@ def open_journal(
         command: the command that resumes the change.
     """
     continued = None
-    for item in changes(copies.summaries()):
+    for item in list_changes(copies.summaries()):
         if not _is_open(item):
             continue
-        journal = Journal.reopened(environment.label, item["id"], copies)
-        if continued is None and _is_of(item["change"], plan):
+        journal = Journal.reopen(environment.label, item["id"], copies)
+        if continued is None and _matches_plan(item["change"], plan):
             continued = journal
         else:
             # Its runner may have been killed after the last step, just before writing this line.
-            journal.write("done" if _went_through(journal.lines) else "aborted", by=owner)
+            journal.write("done" if _completed_all_steps(journal.lines) else "aborted", by=owner)
     if continued is not None:
         continued.write("resumed", majority=True, owner=owner)
         return continued, True
@@ -51,7 +51,7 @@ def open_journal(
     return journal, False
 
 
-def rolling(environment: Environment, journals: Iterable[Mapping[str, Any]]) -> tuple[Refusal, ...]:
+def rollout_refusals(environment: Environment, journals: Iterable[Mapping[str, Any]]) -> tuple[Refusal, ...]:
     """Return a refusal for each unfinished rollout, since it may have left a node out of service."""
     return tuple(
         Refusal(
@@ -64,7 +64,7 @@ def rolling(environment: Environment, journals: Iterable[Mapping[str, Any]]) -> 
     )
 
 
-def gone_through(
+def find_completed_journal(
     environment: Environment, journals: Iterable[Mapping[str, Any]], copies: JournalCopies, command: str
 ) -> Journal | None:
     """Return the newest open scaling journal if it belongs to this command and all of its steps are done.
@@ -77,11 +77,11 @@ def gone_through(
     newest = next((item for item in journals if _is_open(item)), None)
     if newest is None or newest["change"].get("command") != command:
         return None
-    journal = Journal.reopened(environment.label, newest["id"], copies)
-    return journal if _went_through(journal.lines) else None
+    journal = Journal.reopen(environment.label, newest["id"], copies)
+    return journal if _completed_all_steps(journal.lines) else None
 
 
-def plan_of(journal: Journal) -> ScalePlan:
+def read_completed_plan(journal: Journal) -> ScalePlan:
     """Return the plan of a completed change from its journal, with no steps remaining."""
     plan = next(line for line in journal.lines if line["kind"] == "plan")["plan"]
     kind = plan["change"]["kind"]
@@ -92,7 +92,7 @@ def plan_of(journal: Journal) -> ScalePlan:
     return ScalePlan(kind, plan["environment"], nodes, (), continued=True)
 
 
-def seconds_of(journal: Journal) -> tuple[float, dict[str, float]]:
+def read_durations(journal: Journal) -> tuple[float, dict[str, float]]:
     """Return the seconds up to the end of the last step, and the seconds per step."""
     ends = [line for line in journal.lines if line["kind"] == "end"]
     return ends[-1]["at"] - journal.lines[0]["at"], {line["step"]: line["seconds"] for line in ends}
@@ -100,7 +100,7 @@ def seconds_of(journal: Journal) -> tuple[float, dict[str, float]]:
 
 def plan_line(environment: Environment, plan: ScalePlan, command: str) -> dict[str, Any]:
     """Return the plan in the format that journals and reports use."""
-    before, after = _web_nodes(environment, plan)
+    before, after = _web_node_counts(environment, plan)
     return {
         "environment": plan.environment,
         "change": {
@@ -121,13 +121,13 @@ def plan_line(environment: Environment, plan: ScalePlan, command: str) -> dict[s
             }
             for host in plan.nodes
         ],
-        "steps": [{"step": step, "what": WHAT_HAPPENS[step]} for step in plan.steps],
+        "steps": [{"step": step, "what": STEP_DESCRIPTIONS[step]} for step in plan.steps],
     }
 
 
 def snapshot(nodes: Nodes, when: str) -> dict[str, Any]:
     """Return the fields of a ``snapshot`` line with the current health. ``when`` is ``before`` or ``after``."""
-    return view_of(nodes.environment, observe(nodes)).to_line(when)
+    return build_cluster_state(nodes.environment, observe(nodes)).to_line(when)
 
 
 def _is_open(item: Mapping[str, Any]) -> bool:
@@ -135,16 +135,16 @@ def _is_open(item: Mapping[str, Any]) -> bool:
     return item["state"] in OPEN_STATES and item["change"].get("kind") in (SCALE_OUT, SCALE_IN)
 
 
-def _is_of(change: Mapping[str, Any], plan: ScalePlan) -> bool:
+def _matches_plan(change: Mapping[str, Any], plan: ScalePlan) -> bool:
     return change.get("kind") == plan.kind and set(change.get("nodes", ())) == set(plan.names)
 
 
-def _went_through(lines: Sequence[Mapping[str, Any]]) -> bool:
+def _completed_all_steps(lines: Sequence[Mapping[str, Any]]) -> bool:
     steps = [line for line in lines if line["kind"] in ("begin", "end")]
     return bool(steps) and (steps[-1]["kind"], steps[-1]["step"]) == ("end", InStep.VERDICT.value)
 
 
-def _web_nodes(environment: Environment, plan: ScalePlan) -> tuple[int, int]:
+def _web_node_counts(environment: Environment, plan: ScalePlan) -> tuple[int, int]:
     """Return the number of web nodes in service before and after the change."""
     serving = {node.name for node in environment.web_nodes if node.in_service}
     changed = set(plan.names)

@@ -10,7 +10,7 @@ from dataclasses import asdict, dataclass
 from enum import StrEnum
 
 from trivet.changes.rollout.plan import Refusal
-from trivet.changes.scaling.record import UNFINISHED_IN, UNFINISHED_OUT, Progress, Record, WebHost
+from trivet.changes.scaling.record import UNFINISHED_IN, UNFINISHED_OUT, Progress, WebHost, WebNodeRecord
 from trivet.errors import InputError
 from trivet.model import Environment
 from trivet.model.environment import FIRST_WEB_NODE_ID
@@ -37,7 +37,7 @@ class InStep(StrEnum):
     VERDICT = "verdict"
 
 
-WHAT_HAPPENS: Mapping[str, str] = {
+STEP_DESCRIPTIONS: Mapping[str, str] = {
     OutStep.CREATE: "create the machines, or check SSH access to the given hosts, and record each one",
     OutStep.ADMIT: "grant the new nodes access: host names, firewall, shared files, database logins",
     OutStep.CONFIGURE: "install and start the web tier on the new nodes, without sending them traffic",
@@ -97,7 +97,7 @@ class ScalePlan:
                 {"name": node.name, "address": node.address, "given": node.given, "progress": node.progress.value}
                 for node in self.nodes
             ],
-            "steps": [{"step": step, "what": WHAT_HAPPENS[step]} for step in self.steps],
+            "steps": [{"step": step, "what": STEP_DESCRIPTIONS[step]} for step in self.steps],
             "refusals": [asdict(item) for item in self.refusals],
         }
 
@@ -110,7 +110,7 @@ def machine_of(host: WebHost, size: str) -> str:
 
 
 def plan_scale_out(
-    environment: Environment, record: Record, count: int, size: str, given: Mapping[str, str]
+    environment: Environment, record: WebNodeRecord, count: int, size: str, given: Mapping[str, str]
 ) -> ScalePlan:
     """Plan a scale-out: the nodes of an unfinished run first, then new ones up to ``count``.
 
@@ -121,10 +121,10 @@ def plan_scale_out(
         InputError: the count or hosts are invalid, or conflict with an unfinished run.
     """
     _check_count(count)
-    _refuse_other(record, UNFINISHED_IN, SCALE_IN, environment.label)
+    _check_none_unfinished(record, UNFINISHED_IN, SCALE_IN, environment.label)
     pending = record.of(*UNFINISHED_OUT)
     if pending:
-        _check_begun(environment.label, pending, count, given)
+        _check_resumes_scale_out(environment.label, pending, count, given)
     elif given and len(given) != count:
         raise InputError(f"--web is {count}, but {len(given)} hosts are given by --host")
     known = {host.name for host in pending}
@@ -138,7 +138,7 @@ def plan_scale_out(
     return ScalePlan(SCALE_OUT, environment.name, nodes, steps, OWN_SIZE if given else size, continued=bool(pending))
 
 
-def plan_scale_in(environment: Environment, record: Record, count: int) -> ScalePlan:
+def plan_scale_in(environment: Environment, record: WebNodeRecord, count: int) -> ScalePlan:
     """Plan a scale-in: resume an unfinished one, or else remove partly added nodes first and then the newest.
 
     Raises:
@@ -148,7 +148,7 @@ def plan_scale_in(environment: Environment, record: Record, count: int) -> Scale
     steps = tuple(step.value for step in InStep)
     pending = record.of(*UNFINISHED_IN)
     if pending:
-        _check_continues(pending, count, SCALE_IN, environment.label)
+        _check_same_count(pending, count, SCALE_IN, environment.label)
         return ScalePlan(SCALE_IN, environment.name, pending, steps, continued=True)
     if count > len(record.hosts):
         unmanaged = len(environment.web_nodes) - len(record.hosts)
@@ -166,44 +166,46 @@ def _check_count(count: int) -> None:
         raise InputError(f"--web must be at least 1, not {count}")
 
 
-def _refuse_other(record: Record, unfinished: tuple[Progress, ...], kind: str, label: str) -> None:
+def _check_none_unfinished(record: WebNodeRecord, unfinished: tuple[Progress, ...], kind: str, label: str) -> None:
     pending = record.of(*unfinished)
     if pending:
         raise InputError(
-            f"a {kind} of {_named(pending)} is unfinished", f"trivet web {kind} {label} --web {len(pending)}"
+            f"a {kind} of {_join_names(pending)} is unfinished", f"trivet web {kind} {label} --web {len(pending)}"
         )
 
 
-def _check_continues(begun: tuple[WebHost, ...], count: int, kind: str, label: str) -> None:
-    if len(begun) != count:
+def _check_same_count(pending: tuple[WebHost, ...], count: int, kind: str, label: str) -> None:
+    if len(pending) != count:
         raise InputError(
-            f"a {kind} of {_named(begun)} is unfinished; finish it before starting another",
-            f"trivet web {kind} {label} --web {len(begun)}",
+            f"a {kind} of {_join_names(pending)} is unfinished; finish it before starting another",
+            f"trivet web {kind} {label} --web {len(pending)}",
         )
 
 
-def _check_begun(label: str, begun: tuple[WebHost, ...], count: int, given: Mapping[str, str]) -> None:
+def _check_resumes_scale_out(label: str, pending: tuple[WebHost, ...], count: int, given: Mapping[str, str]) -> None:
     """Raise InputError unless the request continues the unfinished scale-out, which may still lack machines."""
-    missing = count - len(begun)
+    missing = count - len(pending)
     # No node passes the readiness check before all machines exist.
-    if missing < 0 or (missing > 0 and any(host.progress is not Progress.JOINING for host in begun)):
-        _check_continues(begun, count, SCALE_OUT, label)
-    for host in begun:
+    if missing < 0 or (missing > 0 and any(host.progress is not Progress.JOINING for host in pending)):
+        _check_same_count(pending, count, SCALE_OUT, label)
+    for host in pending:
         if given.get(host.name, host.address) != host.address:
             raise InputError(
                 f"--host {host.name}={given[host.name]}: a scale-out of {host.name} at {host.address} is unfinished; "
                 "undo it first",
-                f"trivet web {SCALE_IN} {label} --web {len(begun)}",
+                f"trivet web {SCALE_IN} {label} --web {len(pending)}",
             )
-    unexpected = [name for name in given if name not in {host.name for host in begun}]
-    if all(host.given for host in begun):
+    unexpected = [name for name in given if name not in {host.name for host in pending}]
+    if all(host.given for host in pending):
         if len(unexpected) < missing:
             raise InputError(
-                f"a scale-out of {_named(begun)} is unfinished; also give the other hosts for --web {count}"
+                f"a scale-out of {_join_names(pending)} is unfinished; also give the other hosts for --web {count}"
             )
         unexpected = unexpected[missing:]
     if unexpected:
-        raise InputError(f"a scale-out of {_named(begun)} is unfinished and does not include {', '.join(unexpected)}")
+        raise InputError(
+            f"a scale-out of {_join_names(pending)} is unfinished and does not include {', '.join(unexpected)}"
+        )
 
 
 def _new_hosts(environment: Environment, count: int, given: Mapping[str, str]) -> list[WebHost]:
@@ -215,7 +217,7 @@ def _new_hosts(environment: Environment, count: int, given: Mapping[str, str]) -
     ]
 
 
-def _named(hosts: tuple[WebHost, ...]) -> str:
+def _join_names(hosts: tuple[WebHost, ...]) -> str:
     return ", ".join(host.name for host in hosts)
 
 

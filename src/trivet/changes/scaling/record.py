@@ -55,7 +55,7 @@ class WebHost:
     given: bool = False
 
 
-class Record:
+class WebNodeRecord:
     """The web nodes that Trivet manages. Raises InputError if the inventory is not a directory or is unreadable."""
 
     def __init__(self, environment: Environment) -> None:
@@ -68,7 +68,7 @@ class Record:
         self.path = environment.inventory / FILE_NAME
         self.hosts: tuple[WebHost, ...] = self._read()
 
-    def progressed(self, names: Iterable[str], progress: Progress) -> None:
+    def set_progress(self, names: Iterable[str], progress: Progress) -> None:
         """Set the progress of these nodes in one write."""
         selected = set(names)
         self._write(tuple(replace(host, progress=progress) if host.name in selected else host for host in self.hosts))

@@ -12,7 +12,7 @@ from trivet.changes.scaling.record import WebHost
 from trivet.errors import ChangeHalted, InputError
 from trivet.machines.ansible import PlaybookEvent, run_playbook
 from trivet.machines.providers import Provider, provider_for
-from trivet.machines.providers.reachable import given_node
+from trivet.machines.providers.reachable import unlisted_node
 from trivet.machines.remote import Nodes, observe
 from trivet.model import Environment, Node
 from trivet.node.health.findings import Finding, State
@@ -22,43 +22,45 @@ from trivet.node.status.assess import HealthReport
 DRAIN_EXPIRES_SECONDS = 3600
 DRAINED_SECONDS = 60.0
 IN_FLIGHT_SECONDS = 120.0
-GATE_SECONDS = 300.0
+READINESS_SECONDS = 300.0
 USED_SECONDS = 60.0
 HEALTHY_SECONDS = 300.0
-SOAK_SECONDS = 3.0
+STABILIZATION_SECONDS = 3.0
 POLL_SECONDS = 0.2
 
-Tell = Callable[[str, str], None]
+LogFunction = Callable[[str, str], None]
 """Receives a progress message as (subject, text)."""
 
 
 class ScalingSteps:
     """The steps for adding or removing the web nodes ``names``. ``owner`` is recorded with every flag."""
 
-    def __init__(self, environment: Environment, nodes: Nodes, names: Sequence[str], owner: str, tell: Tell) -> None:
+    def __init__(
+        self, environment: Environment, nodes: Nodes, names: Sequence[str], owner: str, log: LogFunction
+    ) -> None:
         self._environment = environment
         self._nodes = nodes
         self._names = tuple(names)
         self._owner = owner
-        self._tell = tell
+        self._log = log
 
     @property
-    def moving(self) -> list[Node]:
+    def changed_nodes(self) -> list[Node]:
         """The web nodes being added or removed."""
         return [node for node in self._environment.web_nodes if node.name in self._names]
 
     def grant_access(self) -> None:
         """Check SSH access to the new nodes, then grant them access to the other nodes."""
-        self._try_ssh(self.moving)
+        self._check_ssh(self.changed_nodes)
         self.update_members()
 
     def check_given_hosts(self, hosts: Iterable[WebHost]) -> None:
         """Check SSH access to given hosts that are not in the inventory yet."""
-        machines = [(host.node_id, given_node(self._environment, host.name, host.address)) for host in hosts]
+        machines = [(host.node_id, unlisted_node(self._environment, host.name, host.address)) for host in hosts]
         # Connections are cached by node id. Keeping the first node's id would test the first node instead.
-        self._try_ssh([replace(machine, node_id=node_id) for node_id, machine in machines])
+        self._check_ssh([replace(machine, node_id=node_id) for node_id, machine in machines])
 
-    def _try_ssh(self, machines: Iterable[Node]) -> None:
+    def _check_ssh(self, machines: Iterable[Node]) -> None:
         results = self._nodes.run_on(machines, ["true"], timeout=15)
         unreachable = [f"{result.node} ({result.error})" for result in results if not result.reached]
         if unreachable:
@@ -74,16 +76,18 @@ class ScalingSteps:
 
     def check_readiness(self) -> None:
         """Wait until the new nodes are healthy and every service node can fetch real pages from them."""
-        self._wait(lambda: self._first_wrong(self._wrong_with_new), GATE_SECONDS, "the new nodes to be healthy")
+        self._wait(
+            lambda: self._first_problem(self._new_node_findings), READINESS_SECONDS, "the new nodes to be healthy"
+        )
         self._wait(self._bad_page, USED_SECONDS, "real pages from the new nodes")
 
-    def _wrong_with_new(self, verdict: HealthReport) -> Iterable[Finding]:
-        return (item for item in verdict.findings if item.node in self._names and not item.by_drain)
+    def _new_node_findings(self, report: HealthReport) -> Iterable[Finding]:
+        return (item for item in report.findings if item.node in self._names and not item.by_drain)
 
     def _bad_page(self) -> str:
         """Describe the first failed page request from a service node to a new node, or return an empty string."""
         application = self._environment.application
-        for node in self.moving:
+        for node in self.changed_nodes:
             # The home page, and the page of HAProxy's health check.
             for path in ("/", application.health_page) if application else ("/",):
                 url = f"http://{node.address}:{self._environment.terms[NGINX_PORT]}{path}"
@@ -109,9 +113,9 @@ class ScalingSteps:
         An unreachable node cannot be flagged, so every HAProxy must have marked it as down.
         """
         arguments = ["drain", "web", "--owner", self._owner, "--expires", str(DRAIN_EXPIRES_SECONDS)]
-        for result in self._nodes.run_on(self.moving, ["trivet-agent", *arguments]):
+        for result in self._nodes.run_on(self.changed_nodes, ["trivet-agent", *arguments]):
             if result.code != 0:
-                self._tell(result.node, f"could not be drained, assuming it is down: {result.error or result.output}")
+                self._log(result.node, f"could not be drained, assuming it is down: {result.error or result.output}")
         drained_states = {"DRAIN", "DOWN", "MAINT", ""}
         self._wait(lambda: self._not_in_state(drained_states), DRAINED_SECONDS, "every HAProxy to drain the nodes")
         self._wait(self._in_flight, IN_FLIGHT_SECONDS, "requests in flight to finish")
@@ -143,7 +147,7 @@ class ScalingSteps:
 
     def make(self, name: str, size: str) -> str:
         """Create a machine, or start an existing one of that name, and return its address."""
-        self._tell(name, f"creating a machine of size {size}")
+        self._log(name, f"creating a machine of size {size}")
         return self._provider(name).create(name, size)
 
     def remove(self, hosts: Iterable[WebHost]) -> None:
@@ -153,17 +157,17 @@ class ScalingSteps:
             if host.given:
                 self._stop_services(node)
             else:
-                self._tell(host.name, "deleting the machine")
+                self._log(host.name, "deleting the machine")
                 # Unmounting releases its locks on the shared volume now, instead of when its connection times out.
                 self._nodes.run(node, ["systemctl", "stop", "nginx.service", "trivet-shared.service"], timeout=60)
                 self._provider(host.name).delete(node)
 
     def _provider(self, name: str) -> Provider:
-        return provider_for(self._environment, lambda text: self._tell(name, text))
+        return provider_for(self._environment, lambda text: self._log(name, text))
 
     def _stop_services(self, node: Node) -> None:
         if not self._nodes.run(node, ["true"], timeout=15).reached:
-            self._tell(node.name, "unreachable: its services were not stopped")
+            self._log(node.name, "unreachable: its services were not stopped")
             return
         self._playbook("web/stop.yml", limit=[node.name])
 
@@ -177,22 +181,22 @@ class ScalingSteps:
 
         def unhealthy() -> str:
             nonlocal healthy_since
-            problem = self._first_wrong(
-                lambda report: (item for item in self._wrong_with_rest(report) if not (item.late and may_be_late))
+            problem = self._first_problem(
+                lambda report: (item for item in self._in_service_findings(report) if not (item.late and may_be_late))
             )
             healthy_since = None if problem else healthy_since or time.monotonic()
             return problem or (
-                "" if healthy_since and time.monotonic() - healthy_since >= SOAK_SECONDS else "stabilizing"
+                "" if healthy_since and time.monotonic() - healthy_since >= STABILIZATION_SECONDS else "stabilizing"
             )
 
         self._wait(unhealthy, HEALTHY_SECONDS, f"{self._environment.name} to be healthy")
 
-    def _wrong_with_rest(self, verdict: HealthReport) -> Iterable[Finding]:
+    def _in_service_findings(self, report: HealthReport) -> Iterable[Finding]:
         out_of_service = {node.name for node in self._environment.web_nodes if not node.in_service}
-        return (item for item in verdict.findings if item.node not in out_of_service)
+        return (item for item in report.findings if item.node not in out_of_service)
 
-    def _first_wrong(self, select: Callable[[HealthReport], Iterable[Finding]]) -> str:
-        problems = wrong(select(observe(self._nodes).verdict))
+    def _first_problem(self, select: Callable[[HealthReport], Iterable[Finding]]) -> str:
+        problems = describe_problems(select(observe(self._nodes).verdict))
         return problems[0] if problems else ""
 
     def _playbook(self, playbook: str, limit: Sequence[str] = ()) -> None:
@@ -202,24 +206,24 @@ class ScalingSteps:
             nonlocal role
             if event.role and event.role != role:
                 role = event.role
-                self._tell("all" if not limit else ", ".join(limit), role)
+                self._log("all" if not limit else ", ".join(limit), role)
 
         run_playbook(self._environment, playbook, limit=limit, listener=listen, interruptible=False)
 
-    def _wait(self, wrong_now: Callable[[], str], seconds: float, what: str) -> None:
+    def _wait(self, get_problem: Callable[[], str], seconds: float, what: str) -> None:
         """Poll until ``get_problem`` returns an empty string. Raise ChangeHalted after ``seconds``."""
         deadline = time.monotonic() + seconds
         last_logged = ""
-        while problem := wrong_now():
+        while problem := get_problem():
             if time.monotonic() > deadline:
                 raise ChangeHalted(f"timed out after {seconds:.0f} s waiting for {what}: {problem}")
             if problem != last_logged:
                 last_logged = problem
-                self._tell("waiting", problem)
+                self._log("waiting", problem)
             time.sleep(POLL_SECONDS)
 
 
-def wrong(findings: Iterable[Finding]) -> list[str]:
+def describe_problems(findings: Iterable[Finding]) -> list[str]:
     return [
         f"{item.node or 'cluster'}: {item.service}: {item.reason}"
         for item in findings
@@ -227,8 +231,8 @@ def wrong(findings: Iterable[Finding]) -> list[str]:
     ]
 
 
-def check_memory(provider: Provider, size: str, least_mib: int) -> None:
+def check_memory(provider: Provider, size: str, min_mib: int) -> None:
     """Raise InputError if the size is unknown or has too little memory."""
     memory = provider.target(size).memory_mib
-    if memory < least_mib:
-        raise InputError(f"size {size} gives a web node {memory} MiB; it needs at least {least_mib} MiB")
+    if memory < min_mib:
+        raise InputError(f"size {size} gives a web node {memory} MiB; it needs at least {min_mib} MiB")

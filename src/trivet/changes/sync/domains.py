@@ -8,10 +8,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from trivet.errors import InputError
-from trivet.user_input import host, host_of, is_host, near
+from trivet.user_input import did_you_mean, host, is_host, parse_host
 
-COOKIES = "web/cookie/cookie_domain"
-PATHS = f"^(web/(un)?secure/base_([a-z]+_)?url|admin/url/custom|{COOKIES})$"
+COOKIE_DOMAIN_PATH = "web/cookie/cookie_domain"
+PATHS = f"^(web/(un)?secure/base_([a-z]+_)?url|admin/url/custom|{COOKIE_DOMAIN_PATH})$"
 _URL = re.compile(r"\s*((?:https?:)?//)([^/:\s]+)(?::\d+)?(.*)", re.IGNORECASE | re.DOTALL)
 
 
@@ -31,11 +31,11 @@ class Setting:
         return host(match[2]) if match else ""
 
 
-def moves_of(pairs: Sequence[str]) -> dict[str, str]:
+def parse_host_mapping(pairs: Sequence[str]) -> dict[str, str]:
     """Parse ``OLD=NEW`` pairs into a mapping. Raise InputError for an invalid pair or a conflict."""
     moves: dict[str, str] = {}
     for pair in pairs:
-        names = [host_of(name) for name in pair.split("=")]
+        names = [parse_host(name) for name in pair.split("=")]
         if pair.count("=") != 1 or not all(map(is_host, names)):
             raise InputError(f"{pair!r} must be OLD=NEW with two host names, like www.example.com=staging.example.com")
         old, new = names
@@ -44,7 +44,7 @@ def moves_of(pairs: Sequence[str]) -> dict[str, str]:
     return moves
 
 
-def moved(settings: Sequence[Setting], moves: Mapping[str, str]) -> list[Setting]:
+def replace_hosts(settings: Sequence[Setting], moves: Mapping[str, str]) -> list[Setting]:
     """Return the settings with their hosts replaced. Idempotent.
 
     Raises:
@@ -53,12 +53,12 @@ def moved(settings: Sequence[Setting], moves: Mapping[str, str]) -> list[Setting
     known = sorted({item.host for item in settings if item.host})
     for old, new in moves.items():
         if old not in known and new not in known:
-            raise InputError(f"no base URL uses {old}; found {', '.join(known) or 'no host'}{near(old, known)}")
-    return [replace(item, value=_value(item, moves)) for item in settings]
+            raise InputError(f"no base URL uses {old}; found {', '.join(known) or 'no host'}{did_you_mean(old, known)}")
+    return [replace(item, value=_new_value(item, moves)) for item in settings]
 
 
-def _value(setting: Setting, moves: Mapping[str, str]) -> str:
-    if setting.path == COOKIES:
+def _new_value(setting: Setting, moves: Mapping[str, str]) -> str:
+    if setting.path == COOKIE_DOMAIN_PATH:
         # Browsers reject cookies for another domain, which breaks logins. An empty value means the current host.
         domain = f".{host(setting.value.strip().lstrip('.'))}"
         leaves_domain = any(f".{old}".endswith(domain) and not f".{new}".endswith(domain) for old, new in moves.items())

@@ -23,7 +23,7 @@ GZIP, ZSTD = b"\x1f\x8b", b"\x28\xb5\x2f\xfd"
 """Magic numbers (RFC 1952, RFC 8878)."""
 PEEK_BYTES = 4
 _ACCOUNT = rb"DEFINER *= *`(?:[^`]|``)*`@`(?:[^`]|``)*` *"
-_DEFINED = re.compile(
+_DEFINER_CLAUSE = re.compile(
     # As mariadb-dump writes triggers and events, views, and routines.
     rb"^(/\*!\d+ CREATE\*/ /\*!\d+ |/\*!\d+ |CREATE (?:OR REPLACE )?(?:ALGORITHM=\w+ )?)" + _ACCOUNT
 )
@@ -34,12 +34,12 @@ def is_production(environment: Environment) -> bool:
     return any(name.lower() in PRODUCTION for name in (environment.branch, environment.name, environment.label))
 
 
-class _Counted(io.RawIOBase):
+class _CountingReader(io.RawIOBase):
     """Wraps a stream and reports the number of bytes read so far."""
 
-    def __init__(self, stream: IO[bytes], tell: Callable[[int], None]) -> None:
+    def __init__(self, stream: IO[bytes], on_progress: Callable[[int], None]) -> None:
         self._stream = stream
-        self._tell = tell
+        self._on_progress = on_progress
         self._count = 0
 
     def readable(self) -> bool:
@@ -49,12 +49,12 @@ class _Counted(io.RawIOBase):
         block = self._stream.read(len(buffer))
         buffer[: len(block)] = block
         self._count += len(block)
-        self._tell(self._count)
+        self._on_progress(self._count)
         return len(block)
 
 
 @contextmanager
-def plain(stream: IO[bytes], tell: Callable[[int], None], name: str = "the dump") -> Iterator[IO[bytes]]:
+def decompressed(stream: IO[bytes], on_progress: Callable[[int], None], name: str = "the dump") -> Iterator[IO[bytes]]:
     """Yield the SQL of a dump that is uncompressed or compressed with gzip or zstd.
 
     Args:
@@ -64,7 +64,7 @@ def plain(stream: IO[bytes], tell: Callable[[int], None], name: str = "the dump"
     Raises:
         InputError: the dump is corrupt, or needs zstd and zstd is not installed.
     """
-    counted = io.BufferedReader(_Counted(stream, tell), 1024 * 1024)
+    counted = io.BufferedReader(_CountingReader(stream, on_progress), 1024 * 1024)
     magic = counted.peek(PEEK_BYTES)[:PEEK_BYTES]
     if magic.startswith(GZIP):
         with gzip.GzipFile(fileobj=counted) as unpacked:
@@ -73,14 +73,14 @@ def plain(stream: IO[bytes], tell: Callable[[int], None], name: str = "the dump"
             except (EOFError, gzip.BadGzipFile, zlib.error) as problem:
                 raise InputError(f"{name} is corrupt: {problem}", "dump or copy it again") from problem
     elif magic == ZSTD:
-        with _unpacked_by_zstd(counted, name) as zstd_output:
+        with _decompress_zstd(counted, name) as zstd_output:
             yield zstd_output
     else:
         yield counted
 
 
 @contextmanager
-def _unpacked_by_zstd(stream: IO[bytes], name: str) -> Iterator[IO[bytes]]:
+def _decompress_zstd(stream: IO[bytes], name: str) -> Iterator[IO[bytes]]:
     if shutil.which("zstd") is None:
         raise InputError(f"{name} is compressed with zstd, which is not installed", "apt-get install zstd")
     with subprocess.Popen(
@@ -116,10 +116,10 @@ def without_definers(lines: Iterable[bytes]) -> Iterator[bytes]:
     The target lacks the source's accounts, and naming another definer needs privileges that applications do not have.
     """
     for line in lines:
-        yield _DEFINED.sub(rb"\1", line, count=1)
+        yield _DEFINER_CLAUSE.sub(rb"\1", line, count=1)
 
 
-class DefinersRemoved:
+class DefinerFilter:
     """A sink that applies :func:`without_definers` to arbitrary blocks and writes the result to ``target``."""
 
     def __init__(self, target: Sink) -> None:

@@ -10,9 +10,9 @@ from dataclasses import dataclass
 from trivet.changes.sync.schema import BINARIES, TEXTS, Schema
 from trivet.node.common.sql import identifier, literal
 
-NOBODYS = ("@example.com", "@example.net", "@example.org", "@example", "@invalid", "@test", "@localhost")
+RESERVED_DOMAINS = ("@example.com", "@example.net", "@example.org", "@example", "@invalid", "@test", "@localhost")
 """Reserved domains, at which no real person has an address (RFC 2606)."""
-ENDINGS = "png|jpe?g|gif|svg|webp|avif|ico|css|js|json|map|html?|phtml|php|pdf|mp4|woff2?"
+FILE_EXTENSIONS = "png|jpe?g|gif|svg|webp|avif|ico|css|js|json|map|html?|phtml|php|pdf|mp4|woff2?"
 """File extensions, so that a name like `logo@2x.png` is not taken for an address."""
 LETTER = r"\p{L}\p{N}"
 
@@ -23,44 +23,44 @@ def pattern(addresses: Iterable[str]) -> str:
     Args:
         addresses: exceptions: complete addresses, or ``@domain``, which includes its subdomains.
     """
-    allowed = [*NOBODYS, *addresses]
+    allowed = [*RESERVED_DOMAINS, *addresses]
     domains = "|".join(re.escape(item[1:]) for item in allowed if item.startswith("@"))
     complete = "|".join(re.escape(item) for item in allowed if not item.startswith("@"))
     exclusion = f"(?!(?:{complete})(?![{LETTER}.-]))" if complete else ""
     return (
         f"(?i)(?<![{LETTER}._+'-]){exclusion}[{LETTER}._+'-]++(?:@|%40)"
         f"(?!(?:[{LETTER}-]+\\.)*(?:{domains})(?![{LETTER}-]))"
-        f"(?:[{LETTER}-]+\\.)+(?!(?:{ENDINGS})(?![{LETTER}-]))\\p{{L}}{{2,}}"
+        f"(?:[{LETTER}-]+\\.)+(?!(?:{FILE_EXTENSIONS})(?![{LETTER}-]))\\p{{L}}{{2,}}"
     )
 
 
-def in_name(name: str, addresses: Iterable[str]) -> bool:
+def has_address_in_name(name: str, addresses: Iterable[str]) -> bool:
     """Return whether a file name contains an e-mail address. ``addresses`` are exceptions, as in :func:`pattern`."""
     # Python's re has no \p{...} classes.
     expression = pattern(addresses).replace(LETTER, r"\w").replace(r"\p{L}", r"[^\W\d_]")
     return re.search(expression, name) is not None
 
 
-def may_have(column: str) -> str:
+def address_prefilter(column: str) -> str:
     """Return a cheap SQL prefilter for rows in which the quoted column may contain an address."""
     return f"({column} LIKE '%@%' OR {column} LIKE '%\\%40%')"
 
 
 @dataclass(frozen=True, slots=True)
-class Question:
+class ScanQuery:
     """A query that counts, for each of a table's ``columns``, the rows that contain an address."""
 
     table: str
     columns: tuple[str, ...]
     sql: str
 
-    def found(self, answer: str) -> Iterator[tuple[str, int]]:
+    def found(self, output: str) -> Iterator[tuple[str, int]]:
         """Yield each column that contains addresses, with its row count, from the query's output."""
-        counts = map(int, answer.split())
+        counts = map(int, output.split())
         return ((name, count) for name, count in zip(self.columns, counts, strict=True) if count)
 
 
-def questions(schema: Schema, addresses: Iterable[str]) -> Iterator[Question]:
+def scan_queries(schema: Schema, addresses: Iterable[str]) -> Iterator[ScanQuery]:
     """Yield one query per table with text columns. It checks all of them in a single scan."""
     expression = literal(pattern(addresses))
     for table, columns in schema.items():
@@ -68,6 +68,7 @@ def questions(schema: Schema, addresses: Iterable[str]) -> Iterator[Question]:
         if not names:
             continue
         counts = ", ".join(
-            f"COALESCE(SUM({may_have(name)} AND {name} REGEXP {expression}), 0)" for name in map(identifier, names)
+            f"COALESCE(SUM({address_prefilter(name)} AND {name} REGEXP {expression}), 0)"
+            for name in map(identifier, names)
         )
-        yield Question(table, names, f"SELECT {counts} FROM {identifier(table)}")
+        yield ScanQuery(table, names, f"SELECT {counts} FROM {identifier(table)}")

@@ -13,9 +13,9 @@ from dataclasses import dataclass
 from trivet.changes.sync.foreign_keys import MovedKey
 from trivet.changes.sync.server import END
 from trivet.node.common.sql import identifier, literal
-from trivet.node.services.database.tables import ALL
+from trivet.node.services.database.tables import MOVABLE_TABLES
 
-LONGEST_NAME = 64
+MAX_NAME_LENGTH = 64
 NEXT, BEFORE = "__next", "__before"
 """Suffixes for the names of the incoming and the outgoing database."""
 LOCK_SECONDS = 30
@@ -41,23 +41,23 @@ class Contents:
         return cls(tuple(names["table"]), tuple(names["view"]), tuple(names["trigger"]))
 
 
-def contents_question(database: str) -> str:
+def contents_query(database: str) -> str:
     """Return a query that lists a database's contents. It returns no rows if the database does not exist."""
     name = literal(database)
     return (
         "SELECT IF(TABLE_TYPE = 'VIEW', 'view', 'table'), TABLE_NAME FROM information_schema.TABLES"
-        f" WHERE TABLE_SCHEMA = {name} AND (TABLE_TYPE = 'VIEW' OR {ALL}) UNION ALL"
+        f" WHERE TABLE_SCHEMA = {name} AND (TABLE_TYPE = 'VIEW' OR {MOVABLE_TABLES}) UNION ALL"
         f" SELECT 'trigger', TRIGGER_NAME FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = {name}"
     )
 
 
-def names_beside(database: str) -> tuple[str, str]:
+def swap_database_names(database: str) -> tuple[str, str]:
     """Return the names of the incoming and the outgoing database for a live one."""
-    stem = database[: LONGEST_NAME - len(BEFORE)]
+    stem = database[: MAX_NAME_LENGTH - len(BEFORE)]
     return stem + NEXT, stem + BEFORE
 
 
-def make_empty(name: str) -> str:
+def recreate_database(name: str) -> str:
     """Return SQL that creates an empty database, dropping any existing one."""
     return f"{drop(name)}; CREATE DATABASE {identifier(name)} CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci"
 
@@ -67,7 +67,7 @@ def drop(name: str) -> str:
 
 
 def exchange(
-    serving: str, old: Contents, away: str, new: Sequence[str], source: str, keys: Sequence[MovedKey] = ()
+    live: str, old: Contents, outgoing: str, new: Sequence[str], source: str, keys: Sequence[MovedKey] = ()
 ) -> str:
     """Return a script that swaps tables into the live database. The caller must recreate triggers and views.
 
@@ -78,17 +78,17 @@ def exchange(
         keys: foreign keys that would otherwise end up referring to another database.
     """
     moves = [
-        f"{identifier(serving)}.{identifier(name)} TO {identifier(away)}.{identifier(name)}" for name in old.tables
+        f"{identifier(live)}.{identifier(name)} TO {identifier(outgoing)}.{identifier(name)}" for name in old.tables
     ]
-    moves += [f"{identifier(source)}.{identifier(name)} TO {identifier(serving)}.{identifier(name)}" for name in new]
+    moves += [f"{identifier(source)}.{identifier(name)} TO {identifier(live)}.{identifier(name)}" for name in new]
     lines = [
         SESSION,
         *(item.key.drop(item.before) for item in keys),
-        *(f"DROP TRIGGER {identifier(serving)}.{identifier(name)};" for name in old.triggers),
-        *(f"DROP VIEW {identifier(serving)}.{identifier(name)};" for name in old.views if name in new),
+        *(f"DROP TRIGGER {identifier(live)}.{identifier(name)};" for name in old.triggers),
+        *(f"DROP VIEW {identifier(live)}.{identifier(name)};" for name in old.views if name in new),
         *([f"RENAME TABLE {', '.join(moves)};"] if moves else []),
         *(item.key.add(item.after) for item in keys),
-        *(f"DROP VIEW {identifier(serving)}.{identifier(name)};" for name in old.views if name not in new),
+        *(f"DROP VIEW {identifier(live)}.{identifier(name)};" for name in old.views if name not in new),
         END,
     ]
     return "\n".join(lines) + "\n"

@@ -15,12 +15,12 @@ from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
 
 from trivet.errors import InputError
-from trivet.user_input import QUOTES, UNSEEN
+from trivet.user_input import INVISIBLE_CHARACTERS, QUOTES
 
 ENCRYPTED = "^[0-9]+:3:[A-Za-z0-9+/]{38,}=*$"
 """Matches values encrypted by Magento 2.3 or later. Older ciphers cannot detect a wrong key."""
 KEY_BYTES, NONCE_BYTES = 32, 12
-ENCODED = "base64"
+BASE64_PREFIX = "base64"
 _TOKEN = re.compile(r"""(//[^\n]*|\#[^\n]*|/\*.*?\*/)|'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|=>|\w+|\S""", re.DOTALL)
 _ESCAPES = {"n": "\n", "r": "\r", "t": "\t", "\\": "\\", '"': '"', "$": "$"}
 
@@ -28,7 +28,7 @@ _ESCAPES = {"n": "\n", "r": "\r", "t": "\t", "\\": "\\", '"': '"', "$": "$"}
 _LABEL = re.compile(r"""(?i)^\s*(?:-\s+|export\s+|['"]?(?:env:)?(?:crypt[_/ ]?)?keys?['"]?\s*(?:=>|=|:))+""")
 
 
-def given_keys(text: str, name: str, *, force: bool = False) -> tuple[str, ...]:
+def parse_keys(text: str, name: str, *, force: bool = False) -> tuple[str, ...]:
     """Parse keys from an ``env.php``, or from a list that may include comments, labels, quotes and commas.
 
     Args:
@@ -38,14 +38,18 @@ def given_keys(text: str, name: str, *, force: bool = False) -> tuple[str, ...]:
         InputError: There is no key, or a key has an invalid length.
     """
     is_php = "<?php" in text
-    keys = keys_of(text, name) if is_php else tuple(key for line in text.splitlines() for key in _keys_in_line(line))
+    keys = (
+        read_env_keys(text, name) if is_php else tuple(key for line in text.splitlines() for key in _keys_in_line(line))
+    )
     advice = "give the old shop's app/etc/env.php, or only its keys, one per line and oldest first"
     if not keys:
         raise InputError(f"{name} has no key", advice)
     # Earlier keys may come from Magento 1, or may have been overwritten on purpose after a leak.
-    if len(_bytes(keys[-1])) != KEY_BYTES:
-        raise InputError(f"{name}: the last key must be {KEY_BYTES} characters, or `{ENCODED}` followed by 44", advice)
-    unusual = [number for number, key in enumerate(keys, 1) if len(_bytes(key)) != KEY_BYTES]
+    if len(_key_bytes(keys[-1])) != KEY_BYTES:
+        raise InputError(
+            f"{name}: the last key must be {KEY_BYTES} characters, or `{BASE64_PREFIX}` followed by 44", advice
+        )
+    unusual = [number for number, key in enumerate(keys, 1) if len(_key_bytes(key)) != KEY_BYTES]
     if unusual and not is_php and not force:
         raise InputError(
             f"{name}: key {unusual[0]} of {len(keys)} has an unusual length; a stray word would shift all later keys",
@@ -55,45 +59,49 @@ def given_keys(text: str, name: str, *, force: bool = False) -> tuple[str, ...]:
 
 
 def _keys_in_line(line: str) -> list[str]:
-    if len(_bytes(line.strip())) == KEY_BYTES and re.fullmatch(r"[^\s'\",:;]+", line.strip()):
+    if len(_key_bytes(line.strip())) == KEY_BYTES and re.fullmatch(r"[^\s'\",:;]+", line.strip()):
         return [line.strip()]
     words = _LABEL.sub("", re.sub(r"(?:^|\s)(?:#|//).*", "", line)).replace("\\n", " ")
-    return [key for word in re.split(r"[\s,;]+", words) if (key := word.strip("'\"`" + QUOTES + "".join(UNSEEN)))]
+    return [
+        key
+        for word in re.split(r"[\s,;]+", words)
+        if (key := word.strip("'\"`" + QUOTES + "".join(INVISIBLE_CHARACTERS)))
+    ]
 
 
-def keys_of(php: str, name: str) -> tuple[str, ...]:
+def read_env_keys(php: str, name: str) -> tuple[str, ...]:
     """Return the keys in an ``env.php`` without executing it. Raise InputError unless they are a string literal."""
-    text = _literal(php, name)[0]
+    text = _find_key_literal(php, name)[0]
     escapes = _ESCAPES if text[0] == '"' else {"\\": "\\", "'": "'"}
     return tuple(re.sub(r"\\(.)", lambda match: escapes.get(match[1], match[0]), text[1:-1]).split())
 
 
 def with_keys(php: str, name: str, keys: Sequence[str]) -> str:
     """Return an ``env.php`` with only its keys replaced."""
-    match = _literal(php, name)
+    match = _find_key_literal(php, name)
     text = "\n".join(keys).replace("\\", "\\\\").replace("'", "\\'")
     return f"{php[: match.start()]}'{text}'{php[match.end() :]}"
 
 
-def opens(keys: Sequence[str], value: str) -> bool:
+def can_decrypt(keys: Sequence[str], value: str) -> bool:
     number, _cipher, text = value.split(":")
     try:
         encrypted = base64.b64decode(text)
         nonce = encrypted[:NONCE_BYTES]
-        ChaCha20Poly1305(_bytes(keys[int(number)])).decrypt(nonce, encrypted[NONCE_BYTES:], nonce)
+        ChaCha20Poly1305(_key_bytes(keys[int(number)])).decrypt(nonce, encrypted[NONCE_BYTES:], nonce)
     except (IndexError, ValueError, InvalidTag):
         return False
     return True
 
 
-def _bytes(key: str) -> bytes:
+def _key_bytes(key: str) -> bytes:
     try:
-        return base64.b64decode(key.removeprefix(ENCODED)) if key.startswith(ENCODED) else key.encode()
+        return base64.b64decode(key.removeprefix(BASE64_PREFIX)) if key.startswith(BASE64_PREFIX) else key.encode()
     except ValueError:
         return b""
 
 
-def _literal(php: str, name: str) -> re.Match[str]:
+def _find_key_literal(php: str, name: str) -> re.Match[str]:
     """Find the string literal at ``crypt/key`` in the outermost array."""
     tokens = [match for match in _TOKEN.finditer(php) if not match[1]]
     path = [""]

@@ -6,21 +6,22 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from trivet.changes.backup.backups import chosen, need_backups
+from trivet.changes.backup.backups import get_backup, require_backups
 from trivet.changes.sync.dumps import is_production
 from trivet.changes.sync.prefix import with_prefixes
-from trivet.changes.sync.schema import QUESTION, read
-from trivet.changes.sync.statements import steps, unruled
+from trivet.changes.sync.schema import SCHEMA_QUERY, parse_schema
+from trivet.changes.sync.statements import columns_without_rule
+from trivet.changes.sync.statements import sanitize_steps as steps
 from trivet.errors import InputError
-from trivet.machines.app_access.application import ApplicationClient, enter
+from trivet.machines.app_access.application import ApplicationClient, connect_to_application
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
 from trivet.node.services.backup.catalogue import Backup
 from trivet.release.project.cleaning import Rules
 
-SIZE = "SELECT COALESCE(SUM(DATA_LENGTH), 0) FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE()"
+SIZE_QUERY = "SELECT COALESCE(SUM(DATA_LENGTH), 0) FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE()"
 NEWEST = "latest"
-MOUNTS = ("pub/media",)
+DEFAULT_MOUNTS = ("pub/media",)
 """The mounts to copy if the rules name none."""
 
 
@@ -105,15 +106,15 @@ def plan_sync(
         raise InputError(f"cannot sync into {target.name}: it is a production environment", "trivet db load --help")
     if backup and (media or not database):
         raise InputError("only the database can be synced from a backup: omit --media", "trivet restore --help")
-    source_client, target_client = enter(source), enter(target)
-    mounts = (rules.mounts or MOUNTS) if media else ()
+    source_client, target_client = connect_to_application(source), connect_to_application(target)
+    mounts = (rules.mounts or DEFAULT_MOUNTS) if media else ()
     for client in (source_client, target_client):
         client.client(relationship, terminal=False)
         for mount in mounts:
-            client.need_mount(mount)
+            client.mount_path(mount)
     if not database:
         return SyncPlan(source_client, target_client, relationship, rules, cleaned, False, mounts)
-    schema = read(source_client.ask(relationship, QUESTION))
+    schema = parse_schema(source_client.query(relationship, SCHEMA_QUERY))
     rules = with_prefixes(rules, schema)
     sanitize_steps = steps(rules, schema) if cleaned else ()
     return SyncPlan(
@@ -124,14 +125,14 @@ def plan_sync(
         cleaned=cleaned,
         database=True,
         mounts=mounts,
-        size_bytes=int(source_client.ask(relationship, SIZE)),
+        size_bytes=int(source_client.query(relationship, SIZE_QUERY)),
         steps=tuple((step.table, step.what) for step in sanitize_steps),
-        unruled=unruled(rules, schema) if cleaned else (),
+        unruled=columns_without_rule(rules, schema) if cleaned else (),
         backup=_backup(source, backup) if backup else None,
     )
 
 
 def _backup(source: Environment, name: str) -> Backup:
-    need_backups(source)
+    require_backups(source)
     with Nodes(source) as nodes:
-        return chosen(nodes, "" if name == NEWEST else name)
+        return get_backup(nodes, "" if name == NEWEST else name)

@@ -23,13 +23,16 @@ def with_prefixes(rules: Rules, tables: Collection[str]) -> Rules:
     """Return the rules with prefixed table names. A rule that already includes the prefix takes precedence."""
     table_prefixes = [prefix for prefix in prefixes(tables) if prefix]
 
-    def prefixed(named: Mapping[str, T]) -> dict[str, T]:
+    def prefixed(by_table: Mapping[str, T]) -> dict[str, T]:
         return {
-            prefix + name: item for prefix in table_prefixes for name, item in named.items() if prefix + name in tables
+            prefix + name: item
+            for prefix in table_prefixes
+            for name, item in by_table.items()
+            if prefix + name in tables
         }
 
-    def unchanged(named: Mapping[str, T]) -> dict[str, T]:
-        return {name: item for name, item in named.items() if name in tables or not prefixed({name: item})}
+    def unchanged(by_table: Mapping[str, T]) -> dict[str, T]:
+        return {name: item for name, item in by_table.items() if name in tables or not prefixed({name: item})}
 
     explicit = replace(rules, tables=unchanged(rules.tables), kept=unchanged(rules.kept))
     return explicit.over(Rules(tables=prefixed(rules.tables), kept=prefixed(rules.kept)))

@@ -17,19 +17,19 @@ ALL = "all"
 NO_CHECKS = "SET SESSION foreign_key_checks = OFF"
 
 
-def condition(said: str) -> str:
-    return "TRUE" if said == ALL else said
+def condition(rule: str) -> str:
+    return "TRUE" if rule == ALL else rule
 
 
-def leave(table: str, said: str) -> str:
+def discard_rows_sql(table: str, rule: str) -> str:
     """Return SQL for a table that the target lacks: delete the rows that the target's would have replaced.
 
     With ``all`` the source's rows stay, since the shop would otherwise have no administrators, for example.
     """
-    return "DO 0" if said == ALL else f"{NO_CHECKS}; DELETE FROM {identifier(table)} WHERE {condition(said)}"
+    return "DO 0" if rule == ALL else f"{NO_CHECKS}; DELETE FROM {identifier(table)} WHERE {condition(rule)}"
 
 
-def merge(table: str, said: str, data: Schema, own: Schema, source: str) -> str:
+def merge_rows_sql(table: str, rule: str, data: Schema, target_schema: Schema, source: str) -> str:
     """Return SQL that replaces the copied rows with the target's.
 
     If only some rows are preserved, they get new auto-increment ids, since their old ones may be taken.
@@ -40,15 +40,17 @@ def merge(table: str, said: str, data: Schema, own: Schema, source: str) -> str:
         target_schema: the schema of the target's rows.
         source: the database that holds the target's rows.
     """
-    common_columns = [column for name, column in data[table].items() if name in own[table] and not column.generated]
-    names = ", ".join(identifier(column.name) for column in common_columns if said == ALL or not column.counted)
+    common_columns = [
+        column for name, column in data[table].items() if name in target_schema[table] and not column.generated
+    ]
+    names = ", ".join(identifier(column.name) for column in common_columns if rule == ALL or not column.counted)
     return (
-        f"{NO_CHECKS}; DELETE FROM {identifier(table)} WHERE {condition(said)};"
+        f"{NO_CHECKS}; DELETE FROM {identifier(table)} WHERE {condition(rule)};"
         f" INSERT INTO {identifier(table)} ({names}) SELECT {names} FROM {identifier(source)}.{identifier(table)}"
     )
 
 
-def settings(values: Mapping[str, str], url: str, data: Schema) -> str:
+def settings_sql(values: Mapping[str, str], url: str, data: Schema) -> str:
     """Return SQL that sets Magento configuration values by path in the default scope, replacing ``{url}``."""
     if not (table_prefixes := prefixes(data)):
         raise InputError(f"{FILE}: target.settings needs a Magento database, but there is no table `{CONFIG_TABLE}`")

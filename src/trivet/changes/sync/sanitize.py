@@ -7,18 +7,18 @@ import secrets
 from collections.abc import Callable
 from typing import Protocol
 
-from trivet.changes.sync.email_scan import questions
-from trivet.changes.sync.schema import QUESTION, Schema, read
-from trivet.changes.sync.statements import EMPTIED, SALT, steps
+from trivet.changes.sync.email_scan import scan_queries
+from trivet.changes.sync.schema import SCHEMA_QUERY, Schema, parse_schema
+from trivet.changes.sync.statements import EMPTIED, SALT, sanitize_steps
 from trivet.errors import InputError
 from trivet.node.common.sql import literal
 from trivet.release.project.cleaning import FILE, Rules
 
 STATEMENT_SECONDS = 7200.0
-AT_ONCE = 50
+TABLES_PER_BATCH = 50
 """Tables scanned per client process, since starting one takes longer than scanning most tables."""
 
-Tell = Callable[[str], None]
+LogFunction = Callable[[str], None]
 """Receives a progress message."""
 
 
@@ -30,10 +30,10 @@ class Server(Protocol):
 
 
 def schema_of(server: Server, database: str) -> Schema:
-    return read(server.sql(QUESTION, database))
+    return parse_schema(server.sql(SCHEMA_QUERY, database))
 
 
-def clean(server: Server, database: str, rules: Rules, tell: Tell) -> None:
+def sanitize(server: Server, database: str, rules: Rules, log: LogFunction) -> None:
     """Apply the sanitization rules to a database.
 
     Raises:
@@ -41,13 +41,13 @@ def clean(server: Server, database: str, rules: Rules, tell: Tell) -> None:
         GridError: a statement failed, for example because of an invalid condition in a rule.
     """
     setup = f"SET {SALT} = {literal(secrets.token_hex(32))}, SESSION foreign_key_checks = OFF"
-    all_steps = steps(rules, schema_of(server, database))
+    all_steps = sanitize_steps(rules, schema_of(server, database))
     emptied = [step for step in all_steps if step.what == EMPTIED]
     if emptied:
-        tell(f"emptied: {', '.join(step.table for step in emptied)}")
+        log(f"emptied: {', '.join(step.table for step in emptied)}")
         server.sql("; ".join([setup, *(step.sql for step in emptied)]), database, timeout=STATEMENT_SECONDS)
     for step in all_steps[len(emptied) :]:
-        tell(f"{step.table}: {step.what}")
+        log(f"{step.table}: {step.what}")
         # Enable foreign keys, so that deletions cascade.
         checks = "SET SESSION foreign_key_checks = ON; " if step.sql.startswith("DELETE") else ""
         server.sql(f"{setup}; {checks}{step.sql}", database, timeout=STATEMENT_SECONDS)
@@ -60,9 +60,9 @@ def check_addresses(server: Server, database: str, rules: Rules) -> int:
         InputError: addresses remain. The message names the columns but not the addresses.
     """
     remaining = []
-    queries = list(questions(schema_of(server, database), rules.addresses))
-    for first in range(0, len(queries), AT_ONCE):
-        batch = queries[first : first + AT_ONCE]
+    queries = list(scan_queries(schema_of(server, database), rules.addresses))
+    for first in range(0, len(queries), TABLES_PER_BATCH):
+        batch = queries[first : first + TABLES_PER_BATCH]
         output = server.sql("; ".join(query.sql for query in batch), database, timeout=STATEMENT_SECONDS)
         for query, row in zip(batch, output.splitlines(), strict=True):
             remaining += [f"{query.table}.{column} ({count} rows)" for column, count in query.found(row)]

@@ -7,13 +7,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from trivet.node.common.sql import literal
-from trivet.node.services.database.tables import WITH_ROWS
+from trivet.node.services.database.tables import TABLES_WITH_ROWS
 
-QUESTION = f"""
+SCHEMA_QUERY = f"""
 SELECT c.TABLE_NAME, c.COLUMN_NAME, c.DATA_TYPE, COALESCE(c.CHARACTER_MAXIMUM_LENGTH, 0), c.IS_NULLABLE = 'YES',
  c.IS_GENERATED = 'ALWAYS', c.EXTRA LIKE '%auto_increment%', t.TABLE_TYPE = 'SYSTEM VERSIONED'
  FROM information_schema.COLUMNS c JOIN information_schema.TABLES t USING (TABLE_SCHEMA, TABLE_NAME)
- WHERE c.TABLE_SCHEMA = DATABASE() AND {WITH_ROWS} ORDER BY c.TABLE_NAME, c.ORDINAL_POSITION
+ WHERE c.TABLE_SCHEMA = DATABASE() AND {TABLES_WITH_ROWS} ORDER BY c.TABLE_NAME, c.ORDINAL_POSITION
 """.replace("\n", " ")
 """Lists all columns. :func:`parse_schema` parses its output."""
 TEXTS = frozenset({"char", "varchar", "tinytext", "text", "mediumtext", "longtext"})
@@ -53,7 +53,7 @@ def broken_views(database: str) -> str:
     return f"SELECT TABLE_NAME FROM information_schema.VIEWS {where} AND TABLE_NAME NOT IN ({known})"
 
 
-def read(rows: str) -> Schema:
+def parse_schema(rows: str) -> Schema:
     """Parse the output of :data:`SCHEMA_QUERY`: one tab-separated line per column."""
     schema: dict[str, dict[str, Column]] = {}
     for row in rows.splitlines():

@@ -7,17 +7,17 @@ import re
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass
 
-from trivet.changes.sync.email_scan import may_have, pattern
+from trivet.changes.sync.email_scan import address_prefilter, pattern
 from trivet.changes.sync.schema import BINARIES, NUMBERS, TEXTS, Column, Schema
 from trivet.errors import InputError
 from trivet.node.common.sql import identifier, literal
-from trivet.release.project.cleaning import FILE, Method, Place, Rules, TableRule
-from trivet.release.project.findings import ProjectFinding, near
+from trivet.release.project.cleaning import FILE, Method, RuleLocation, Rules, TableRule
+from trivet.release.project.findings import ProjectFinding, did_you_mean
 
 SALT = "@trivet_salt"
 """A session variable with a new random value for each run, so that replacements cannot be traced to the originals."""
-HIDDEN = "hidden@example.com"
-NAMES = (
+PLACEHOLDER_ADDRESS = "hidden@example.com"
+FAKE_NAMES = (
     *("Ada", "Alan", "Anna", "Ben", "Clara", "Dora", "Emil", "Emma", "Erik", "Fay", "Finn", "Greta", "Hugo", "Ida"),
     *("Ivan", "Jana", "Jonas", "Karl", "Lena", "Leo", "Lisa", "Marie", "Max", "Mia", "Nils", "Nora", "Olga", "Otto"),
     *("Paul", "Pia", "Rosa", "Sam", "Sara", "Theo", "Tom", "Una", "Vera", "Viktor", "Wanda", "Zoe"),
@@ -46,7 +46,7 @@ class Step:
     what: str
 
 
-def steps(rules: Rules, schema: Schema) -> tuple[Step, ...]:
+def sanitize_steps(rules: Rules, schema: Schema) -> tuple[Step, ...]:
     """Return the statements that sanitize a database. They require :data:`SALT` to be set.
 
     Raises:
@@ -57,7 +57,7 @@ def steps(rules: Rules, schema: Schema) -> tuple[Step, ...]:
         raise InputError("\n".join(finding.text for finding in problems))
     present = [(name, rule) for name, rule in rules.tables.items() if name in schema]
     # Empty tables first, which leaves fewer rows for the other steps.
-    result = [Step(name, _emptying(name, schema[name]), EMPTIED) for name, rule in present if rule.truncate]
+    result = [Step(name, _empty_table_sql(name, schema[name]), EMPTIED) for name, rule in present if rule.truncate]
     for name, rule in present:
         if rule.keep:
             sql = f"DELETE FROM {identifier(name)} WHERE ({rule.keep}) IS NOT TRUE"
@@ -66,13 +66,13 @@ def steps(rules: Rules, schema: Schema) -> tuple[Step, ...]:
     return tuple(result)
 
 
-def _emptying(name: str, columns: Mapping[str, Column]) -> str:
+def _empty_table_sql(name: str, columns: Mapping[str, Column]) -> str:
     """Return SQL that empties a table. A system-versioned one cannot be truncated, but dumps omit its history."""
     versioned = any(column.versioned for column in columns.values())
     return f"DELETE FROM {identifier(name)}" if versioned else f"TRUNCATE TABLE {identifier(name)}"
 
 
-def unruled(rules: Rules, schema: Schema) -> tuple[str, ...]:
+def columns_without_rule(rules: Rules, schema: Schema) -> tuple[str, ...]:
     """Return the columns that look personal but have no rule. The e-mail scan would miss a name left in them."""
     return tuple(
         f"{table}.{name}"
@@ -90,25 +90,27 @@ def _problems(rules: Rules, schema: Schema) -> Iterator[ProjectFinding]:
         yield ProjectFinding(FILE, 1, "like", "no rule matches a table of this database, so nothing would be sanitized")
     for name, rule in rules.tables.items():
         if name not in schema:
-            yield from _missing(rule.place, f"the database has no table `{name}`{near(name, schema)}")
+            yield from _missing(rule.place, f"the database has no table `{name}`{did_you_mean(name, schema)}")
             continue
         for column, (method, place) in rule.columns.items():
             known = schema[name].get(column)
             if known is None:
-                yield from _missing(place, f"table `{name}` has no column `{column}`{near(column, schema[name])}")
-            elif problem := _misfit(method, known):
+                yield from _missing(
+                    place, f"table `{name}` has no column `{column}`{did_you_mean(column, schema[name])}"
+                )
+            elif problem := _method_problem(method, known):
                 yield ProjectFinding(place.file, place.line, place.key, problem)
     for name, (_condition, place) in rules.kept.items():
         if name not in schema:
-            yield from _missing(place, f"the database has no table `{name}`{near(name, schema)}")
+            yield from _missing(place, f"the database has no table `{name}`{did_you_mean(name, schema)}")
 
 
-def _missing(place: Place, message: str) -> Iterator[ProjectFinding]:
+def _missing(place: RuleLocation, message: str) -> Iterator[ProjectFinding]:
     if not place.optional:
         yield ProjectFinding(place.file, place.line, place.key, message)
 
 
-def _misfit(method: Method, column: Column) -> str:
+def _method_problem(method: Method, column: Column) -> str:
     """Return why a method cannot be applied to a column, or an empty string."""
     if column.generated:
         return "this column is generated: sanitize the columns that it is computed from"
@@ -120,7 +122,7 @@ def _misfit(method: Method, column: Column) -> str:
         return ""
     if column.type not in TEXTS:
         return f"`{method}` needs a text column, but this column is {column.type}"
-    minimum = {Method.EMAIL: 28, Method.IP: 11, Method.TEXT: len(HIDDEN)}.get(method, 0)
+    minimum = {Method.EMAIL: 28, Method.IP: 11, Method.TEXT: len(PLACEHOLDER_ADDRESS)}.get(method, 0)
     return (
         f"`{method}` needs {minimum} characters, but this column has {column.length}" if column.length < minimum else ""
     )
@@ -137,7 +139,7 @@ def _update(name: str, rule: TableRule, columns: Mapping[str, Column], addresses
         for column, method in methods.items()
     ]
     # Few free-text values contain an address, so filter the rows first.
-    prefilter = " OR ".join(may_have(identifier(column)) for column in methods)
+    prefilter = " OR ".join(address_prefilter(identifier(column)) for column in methods)
     where = f" WHERE {prefilter}" if set(methods.values()) == {Method.TEXT} else ""
     what = ", ".join(f"{column}: {method}" for column, method in methods.items())
     return Step(name, f"UPDATE {identifier(name)} SET {', '.join(changes)}{where}", what)
@@ -153,18 +155,20 @@ def replacement(method: Method, column: Column, addresses: Collection[str] = ())
     if method is Method.NULL:
         return "NULL" if column.nullable else "''"
     if method is Method.TEXT:
-        return f"REGEXP_REPLACE({name}, {literal(pattern(addresses))}, '{HIDDEN}')"
+        return f"REGEXP_REPLACE({name}, {literal(pattern(addresses))}, '{PLACEHOLDER_ADDRESS}')"
     digest = f"SHA2(CONCAT({SALT}, LOWER({name})), 256)"
     number = f"CONV(LEFT({digest}, 7), 16, 10)"
     if method is Method.IP and column.type in NUMBERS:
         return f"IF({name} IS NULL, NULL, {FIRST_TEST_ADDRESS + 1} + {number} % 254)"
-    expression = _MADE[method](digest, number)
+    expression = _EXPRESSIONS[method](digest, number)
     return f"IF({name} = '', '', LEFT({expression}, {column.length}))"
 
 
-_MADE: Mapping[Method, Callable[[str, str], str]] = {
+_EXPRESSIONS: Mapping[Method, Callable[[str, str], str]] = {
     Method.EMAIL: lambda digest, _number: f"CONCAT(LEFT({digest}, 16), '@example.com')",
-    Method.NAME: lambda _digest, number: f"ELT(1 + {number} % {len(NAMES)}, {', '.join(map(literal, NAMES))})",
+    Method.NAME: lambda _digest, number: (
+        f"ELT(1 + {number} % {len(FAKE_NAMES)}, {', '.join(map(literal, FAKE_NAMES))})"
+    ),
     Method.PHONE: lambda _digest, number: f"CONCAT('+1 555 ', LPAD({number} % 10000000, 7, '0'))",
     Method.ADDRESS: lambda _digest, number: f"CONCAT(1 + {number} % 200, ' Sample Street')",
     Method.IP: lambda _digest, number: f"CONCAT('192.0.2.', 1 + {number} % 254)",

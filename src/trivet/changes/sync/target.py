@@ -8,14 +8,22 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from trivet.changes.sync.exchange import SESSION, Contents, contents_question, drop, exchange, make_empty, names_beside
+from trivet.changes.sync.exchange import (
+    SESSION,
+    Contents,
+    contents_query,
+    drop,
+    exchange,
+    recreate_database,
+    swap_database_names,
+)
 from trivet.changes.sync.foreign_keys import MovedKey, split_keys
 from trivet.changes.sync.schema import broken_views
 from trivet.changes.sync.server import CLIENT, ROOT, Machine, Server
 from trivet.errors import RemoteError
-from trivet.node.common.definitions import as_text, in_base64
+from trivet.node.common.definitions import base64_command, decode_definitions
 from trivet.node.common.sql import identifier, literal
-from trivet.node.services.application.shell import IN_FRAGMENTS
+from trivet.node.services.application.shell import STREAMING_REPLICATION
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,13 +61,13 @@ class TargetDatabase:
         self.was_undone = False
         self.server = Server(machine)
         self.name = name
-        self.source, self._away = others or names_beside(name)
+        self.source, self._outgoing = others or swap_database_names(name)
         self.swap = Swap()
 
     def load(self, blocks: Iterable[bytes]) -> None:
         """Fill the scratch database with trusted SQL, as the administrator."""
-        self.server.sql(make_empty(self.source))
-        argv = [*CLIENT, f"--init-command={IN_FRAGMENTS}", self.source]
+        self.server.sql(recreate_database(self.source))
+        argv = [*CLIENT, f"--init-command={STREAMING_REPLICATION}", self.source]
         with self.server.machine.stream(argv, stdin=subprocess.PIPE) as process:
             assert process.stdin is not None
             # The client's own error explains a broken pipe.
@@ -86,35 +94,35 @@ class TargetDatabase:
         incoming = self.contents(self.source).tables if incoming is None else tuple(incoming)
         broken = tuple(self.server.sql(broken_views(self.name)).splitlines())
         keys = (
-            *split_keys(self.server, self.name, leaving.tables, self._away),
+            *split_keys(self.server, self.name, leaving.tables, self._outgoing),
             *split_keys(self.server, self.source, incoming, self.name),
         )
         definitions = self.definitions(self.name, [view for view in live.views if view not in broken])
         self.swap = Swap(leaving.tables, incoming, definitions, broken, keys)
-        self.server.sql(make_empty(self._away))
-        self.kept = self._away
+        self.server.sql(recreate_database(self._outgoing))
+        self.kept = self._outgoing
         try:
-            script = exchange(self.name, leaving, self._away, incoming, self.source, keys)
-            self.server.script(script + record(self._away, self.swap))
+            script = exchange(self.name, leaving, self._outgoing, incoming, self.source, keys)
+            self.server.script(script + record(self._outgoing, self.swap))
             self.server.script(extras, self.name)
         except BaseException:
-            self.take_back()
+            self.undo_swap()
             raise
 
-    def take_back(self) -> None:
+    def undo_swap(self) -> None:
         """Restore the live database after a complete or partial swap."""
         swap, current = self.swap, self.contents(self.name)
         current = replace(current, tables=swap.incoming, views=tuple(set(current.views) - set(swap.broken_views)))
-        if self.contents(self._away).tables or set(swap.incoming) - set(self.contents(self.source).tables):
+        if self.contents(self._outgoing).tables or set(swap.incoming) - set(self.contents(self.source).tables):
             self.was_undone = True
             keys = [key.reversed() for key in swap.keys]
-            self.server.script(exchange(self.name, current, self.source, swap.outgoing, self._away, keys))
+            self.server.script(exchange(self.name, current, self.source, swap.outgoing, self._outgoing, keys))
         else:
             # No table has moved, but some triggers, views and foreign keys may be gone.
             drops = [f"DROP TRIGGER {identifier(name)};" for name in current.triggers]
             self.server.script("\n".join([SESSION, *drops, *(key.key.add(key.before) for key in swap.keys)]), self.name)
         self.server.script(f"{self.drop_routines()}\n{swap.definitions}", self.name)
-        self.server.sql(drop(self._away))
+        self.server.sql(drop(self._outgoing))
         self.kept = ""
 
     def drop_routines(self) -> str:
@@ -128,10 +136,10 @@ class TargetDatabase:
 
     def forget(self) -> None:
         """Drop the two temporary databases, if they exist."""
-        self.server.sql(f"{drop(self.source)}; {drop(self._away)}")
+        self.server.sql(f"{drop(self.source)}; {drop(self._outgoing)}")
 
     def contents(self, database: str) -> Contents:
-        return Contents.read(self.server.sql(contents_question(database)))
+        return Contents.read(self.server.sql(contents_query(database)))
 
     def definitions(self, database: str, views: Sequence[str]) -> str:
         """Return SQL that creates a database's triggers, routines and events, and the given views."""
@@ -139,6 +147,6 @@ class TargetDatabase:
         commands = [[*dump, "--no-create-info", "--triggers", "--routines", "--events", database]]
         commands += [[*dump, "--skip-triggers", "--", database, *views]] if views else []
         try:
-            return "".join(as_text(run(in_base64(command))) for command in commands)
+            return "".join(decode_definitions(run(base64_command(command))) for command in commands)
         except ValueError as problem:
             raise RemoteError(f"{database}: {problem}", "create it again with a UTF-8 client") from problem

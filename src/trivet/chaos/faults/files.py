@@ -14,7 +14,7 @@ SPLIT_FILE = "var/trivet-chaos-split-brain"
 SPLIT_SECONDS = 30.0
 
 # Give each brick different content and mark the other two copies as stale, so that no copy can be the heal source.
-SPLIT = """\
+SPLIT_BRAIN_SCRIPT = """\
 import os, struct, sys
 volume, brick, name, number = *sys.argv[1:4], int(sys.argv[4])
 path = os.path.join(brick, name)
@@ -30,70 +30,74 @@ open(os.path.join(index, "-".join(parts)), "a").close()
 """
 
 
-def damages() -> Iterator[Scenario]:
+def corruption_scenarios() -> Iterator[Scenario]:
     yield Scenario(
         "files-split-brain",
         DATA,
         "put a file in split-brain, with different content on every brick",
         Where.ALL,
-        _split,
+        _create_split_brain,
         limit=SPLIT_SECONDS,
-        mend=_choose,
+        mend=_resolve_split_brain,
         human=True,
     )
 
 
-def _split(ground: FaultInjector, aim: Targets) -> None:
-    ground.on(aim.victim, f"echo same >{ground.terms[MOUNT]}/{SPLIT_FILE}")
-    for number, node in enumerate(aim.victims):
-        arguments = f"{ground.terms[VOLUME]} {ground.terms[BRICK]} {SPLIT_FILE} {number}"
-        ground.on(node, f"python3 - {arguments} <<'END'\n{SPLIT}END")
+def _create_split_brain(injector: FaultInjector, targets: Targets) -> None:
+    injector.on(targets.victim, f"echo same >{injector.terms[MOUNT]}/{SPLIT_FILE}")
+    for number, node in enumerate(targets.victims):
+        arguments = f"{injector.terms[VOLUME]} {injector.terms[BRICK]} {SPLIT_FILE} {number}"
+        injector.on(node, f"python3 - {arguments} <<'END'\n{SPLIT_BRAIN_SCRIPT}END")
 
 
-def _choose(ground: FaultInjector, aim: Targets) -> None:
-    volume = ground.terms[VOLUME]
-    ground.on(
-        aim.victim,
+def _resolve_split_brain(injector: FaultInjector, targets: Targets) -> None:
+    volume = injector.terms[VOLUME]
+    injector.on(
+        targets.victim,
         f"brick=$(gluster volume info {volume} | sed -n 's/^Brick1: //p')\n"
         f'gluster volume heal {volume} split-brain source-brick "$brick" /{SPLIT_FILE}\n'
-        f"rm -f {ground.terms[MOUNT]}/{SPLIT_FILE}",
+        f"rm -f {injector.terms[MOUNT]}/{SPLIT_FILE}",
     )
 
 
-def processes() -> Iterator[Scenario]:
+def brick_scenarios() -> Iterator[Scenario]:
     """Yield the scenarios for a brick, which has no systemd unit."""
 
-    def scenario(kind: str, words: str, inject: Act, lasts: float = 0.0) -> Scenario:
-        sentence = f"{words} the brick on {Where.QUIET}"
+    def scenario(kind: str, action: str, inject: Act, lasts: float = 0.0) -> Scenario:
+        sentence = f"{action} the brick on {Where.QUIET}"
         return Scenario(
             name=f"{kind}-brick", group=SERVICES, sentence=sentence, where=Where.QUIET, inject=inject,
-            lasts=lasts, mend=_brick_starts, obstacle=_no_unit if kind == "disable" else possible,
+            lasts=lasts, mend=_start_brick, obstacle=_no_unit if kind == "disable" else possible,
         )  # fmt: skip
 
-    yield scenario("kill", "send SIGKILL to", _brick("KILL"))
-    yield scenario("freeze", "send SIGSTOP to", _brick("STOP"), FROZEN_SECONDS)
-    yield scenario("stop", "stop", _brick("TERM"), STOPPED_SECONDS)
-    yield scenario("disable", "stop and disable", _brick("TERM"))
+    yield scenario("kill", "send SIGKILL to", _signal_brick("KILL"))
+    yield scenario("freeze", "send SIGSTOP to", _signal_brick("STOP"), FROZEN_SECONDS)
+    yield scenario("stop", "stop", _signal_brick("TERM"), STOPPED_SECONDS)
+    yield scenario("disable", "stop and disable", _signal_brick("TERM"))
 
 
-def _brick_pids(ground: FaultInjector) -> str:
-    return f"{RUN_DIRECTORY}/vols/{ground.terms[VOLUME]}/*.pid"
+def _brick_pids(injector: FaultInjector) -> str:
+    return f"{RUN_DIRECTORY}/vols/{injector.terms[VOLUME]}/*.pid"
 
 
-def _brick(signal: str) -> Act:
-    def act(ground: FaultInjector, aim: Targets) -> None:
+def _signal_brick(signal: str) -> Act:
+    def act(injector: FaultInjector, targets: Targets) -> None:
         # Use the pid file, because other containers on this machine have brick processes with the same name.
-        ground.on(aim.victim, f"for file in {_brick_pids(ground)}; do kill -{signal} $(cat $file) || true; done")
+        injector.on(
+            targets.victim, f"for file in {_brick_pids(injector)}; do kill -{signal} $(cat $file) || true; done"
+        )
 
     return act
 
 
-def _brick_starts(ground: FaultInjector, aim: Targets) -> None:
-    ground.on(aim.victim, f"for file in {_brick_pids(ground)}; do kill -CONT $(cat $file) 2>/dev/null; done; true")
-    ground.on(aim.victim, f"gluster volume start {ground.terms[VOLUME]} force")
+def _start_brick(injector: FaultInjector, targets: Targets) -> None:
+    injector.on(
+        targets.victim, f"for file in {_brick_pids(injector)}; do kill -CONT $(cat $file) 2>/dev/null; done; true"
+    )
+    injector.on(targets.victim, f"gluster volume start {injector.terms[VOLUME]} force")
 
 
-def _no_unit(_ground: FaultInjector) -> str | None:
+def _no_unit(_injector: FaultInjector) -> str | None:
     return "a brick has no unit to disable; glusterd starts it"
 
 
@@ -103,6 +107,6 @@ FAULTS = Faults(
         Daemon("glusterd", "the GlusterFS management daemon", "glusterd.service", whole=False),
         Daemon("mount", "the shared volume's mount", "trivet-shared.service"),
     ),
-    processes=processes,
-    damages=damages,
+    processes=brick_scenarios,
+    damages=corruption_scenarios,
 )

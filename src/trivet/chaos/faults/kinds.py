@@ -39,7 +39,7 @@ class Daemon:
     optional: bool = False
 
 
-def _none() -> Iterator[Scenario]:
+def _no_scenarios() -> Iterator[Scenario]:
     yield from ()
 
 
@@ -54,14 +54,14 @@ class Faults:
     """
 
     daemons: tuple[Daemon, ...] = ()
-    processes: Callable[[], Iterator[Scenario]] = _none
-    damages: Callable[[], Iterator[Scenario]] = _none
+    processes: Callable[[], Iterator[Scenario]] = _no_scenarios
+    damages: Callable[[], Iterator[Scenario]] = _no_scenarios
 
 
 def script(command: str) -> Act:
     """Return an action that runs a shell script on the target node."""
 
-    def act(ground: FaultInjector, aim: Targets) -> None:
-        ground.on(aim.victim, command)
+    def act(injector: FaultInjector, targets: Targets) -> None:
+        injector.on(targets.victim, command)
 
     return act

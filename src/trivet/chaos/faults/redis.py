@@ -12,20 +12,20 @@ from trivet.node.specs.redis import DATA_DIRECTORY, ENGINE, INSTANCES
 
 # The script has time to corrupt the files, because systemd waits a few seconds before a restart.
 SESSION_LOG = DATA_DIRECTORY.default / "session/appendonlydir"
-DAMAGE_SESSION = f"""\
+CORRUPT_SESSION = f"""\
 systemctl kill --signal=KILL redis-session
 for file in {SESSION_LOG}/*.incr.aof; do
     for line in 1 2 3 4 5 6 7 8; do echo "noise that is no command"; done >"$file"
 done
 """
-MEND_SESSION = f"""\
+REPAIR_SESSION = f"""\
 systemctl stop redis-session
 rm -rf {SESSION_LOG}
 systemctl start redis-session
 """
 
 
-def damages() -> Iterator[Scenario]:
+def corruption_scenarios() -> Iterator[Scenario]:
     for instance, where in (("cache", Where.CACHE_REPLICA), ("session", Where.SESSION_REPLICA)):
         yield Scenario(
             f"redis-{instance}-two-primaries",
@@ -40,24 +40,24 @@ def damages() -> Iterator[Scenario]:
         DATA,
         f"kill {Where.SESSION_REPLICA} and corrupt its append-only file",
         Where.SESSION_REPLICA,
-        script(DAMAGE_SESSION),
+        script(CORRUPT_SESSION),
         # Forces a full resync from the primary.
-        mend=script(MEND_SESSION),
+        mend=script(REPAIR_SESSION),
     )
 
 
 def _second_primary(instance: str) -> Act:
     password = f"""python3 -c 'import json; print(json.load(open("{NODE_FILE.default}"))["redis_password"])'"""
 
-    def act(ground: FaultInjector, aim: Targets) -> None:
-        port = ground.terms[INSTANCES[instance]]
-        cli = f"{ground.terms[ENGINE]}-cli -p {port}"
+    def act(injector: FaultInjector, targets: Targets) -> None:
+        port = injector.terms[INSTANCES[instance]]
+        cli = f"{injector.terms[ENGINE]}-cli -p {port}"
         writes = (
             f"export REDISCLI_AUTH=$({password})\n"
             f"{cli} REPLICAOF NO ONE\n"
             f"for number in 1 2 3 4 5; do {cli} SET trivet:chaos:$number x EX 600; done"
         )
-        ground.on(aim.victim, writes)
+        injector.on(targets.victim, writes)
 
     return act
 
@@ -68,5 +68,5 @@ FAULTS = Faults(
         Daemon("redis-session", "Redis session", "redis-session.service", Where.SESSION_PRIMARY, Goal(gap=3)),
         Daemon("sentinel", "Redis Sentinel", "redis-sentinel.service"),
     ),
-    damages=damages,
+    damages=corruption_scenarios,
 )

@@ -19,7 +19,7 @@ def catalogue() -> tuple[Scenario, ...]:
     return tuple(scenario for group in GROUPS for scenario in group.scenarios())
 
 
-def chosen(words: Sequence[str]) -> tuple[Scenario, ...]:
+def select_scenarios(words: Sequence[str]) -> tuple[Scenario, ...]:
     """Select scenarios by name, by a pattern such as ``kill-*``, or by group. Select all if none is given.
 
     Raises:

@@ -9,11 +9,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from trivet.chaos.delay import delay_begins, delay_ends, delay_obstacle
+from trivet.chaos.delay import delay_skip_reason, start_delay, stop_delay
 from trivet.chaos.scenario import FaultInjector, Scenario, Targets, Where
 
 GROUP = "network"
-LASTS_SECONDS = 30.0
+DURATION_SECONDS = 30.0
 LIMIT_SECONDS = 240.0
 LOSS_PERCENT = 30
 DELAY_MILLISECONDS = 200
@@ -21,21 +21,21 @@ DELAY_MILLISECONDS = 200
 
 def scenarios() -> Iterator[Scenario]:
     for name, sentence, where, inject in (
-        ("partition-1-2", f"partition {Where.WRITER} from the other two nodes", Where.WRITER, _cut_off),
-        ("partition-1-1-1", "partition every node from the others", Where.ALL, _all_apart),
-        ("loss", f"drop {LOSS_PERCENT} % of the packets from {Where.WRITER} to its peers", Where.WRITER, _lossy),
+        ("partition-1-2", f"partition {Where.WRITER} from the other two nodes", Where.WRITER, _isolate_target),
+        ("partition-1-1-1", "partition every node from the others", Where.ALL, _isolate_all),
+        ("loss", f"drop {LOSS_PERCENT} % of the packets from {Where.WRITER} to its peers", Where.WRITER, _drop_packets),
     ):
-        yield Scenario(name, GROUP, sentence, where, inject, _whole_again, LASTS_SECONDS, LIMIT_SECONDS)
+        yield Scenario(name, GROUP, sentence, where, inject, _remove_rules, DURATION_SECONDS, LIMIT_SECONDS)
     yield Scenario(
         "latency",
         GROUP,
         f"delay all packets from {Where.WRITER} by {DELAY_MILLISECONDS} ms, including those to clients",
         Where.WRITER,
-        _late,
-        _in_time,
-        LASTS_SECONDS,
+        _add_latency,
+        _remove_latency,
+        DURATION_SECONDS,
         LIMIT_SECONDS,
-        obstacle=delay_obstacle,
+        obstacle=delay_skip_reason,
     )
 
 
@@ -46,50 +46,51 @@ def ruleset(table: str, rules: Sequence[str]) -> str:
     return f"{name}\ndelete {name}\n{name} {{ {chain}; }}\n"
 
 
-def between(groups: Sequence[Sequence[str]], verdict: str = "drop") -> list[str]:
+def rules_between(groups: Sequence[Sequence[str]], verdict: str = "drop") -> list[str]:
     """Return one rule for each ordered pair of port groups."""
     rules = []
     for sender in groups:
         for receiver in groups:
             if sender is not receiver:
-                rules.append(f"iifname {_set(sender)} oifname {_set(receiver)} {verdict}")
+                rules.append(f"iifname {_nft_set(sender)} oifname {_nft_set(receiver)} {verdict}")
     return rules
 
 
-def _set(ports: Sequence[str]) -> str:
+def _nft_set(ports: Sequence[str]) -> str:
     return "{ " + ", ".join(f'"{port}"' for port in ports) + " }"
 
 
-def _apply(ground: FaultInjector, rules: Sequence[str]) -> None:
-    ground.host(["nft", "-f", "-"], stdin=ruleset(ground.table, rules))
+def _apply(injector: FaultInjector, rules: Sequence[str]) -> None:
+    injector.host(["nft", "-f", "-"], stdin=ruleset(injector.table, rules))
 
 
-def _ports(ground: FaultInjector, nodes: Sequence[str]) -> list[str]:
-    return [ground.port(node) for node in nodes]
+def _ports(injector: FaultInjector, nodes: Sequence[str]) -> list[str]:
+    return [injector.port(node) for node in nodes]
 
 
-def _cut_off(ground: FaultInjector, aim: Targets) -> None:
-    _apply(ground, between([_ports(ground, aim.victims), _ports(ground, aim.others)]))
+def _isolate_target(injector: FaultInjector, targets: Targets) -> None:
+    _apply(injector, rules_between([_ports(injector, targets.victims), _ports(injector, targets.others)]))
 
 
-def _all_apart(ground: FaultInjector, aim: Targets) -> None:
-    _apply(ground, between([[port] for port in _ports(ground, aim.victims)]))
+def _isolate_all(injector: FaultInjector, targets: Targets) -> None:
+    _apply(injector, rules_between([[port] for port in _ports(injector, targets.victims)]))
 
 
-def _lossy(ground: FaultInjector, aim: Targets) -> None:
-    one_way = between(
-        [_ports(ground, aim.victims), _ports(ground, aim.others)], f"numgen random mod 100 < {LOSS_PERCENT} drop"
+def _drop_packets(injector: FaultInjector, targets: Targets) -> None:
+    one_way = rules_between(
+        [_ports(injector, targets.victims), _ports(injector, targets.others)],
+        f"numgen random mod 100 < {LOSS_PERCENT} drop",
     )[:1]
-    _apply(ground, one_way)
+    _apply(injector, one_way)
 
 
-def _whole_again(ground: FaultInjector, _aim: Targets) -> None:
-    ground.allowed(["nft", "delete", "table", "bridge", ground.table])
+def _remove_rules(injector: FaultInjector, _targets: Targets) -> None:
+    injector.allowed(["nft", "delete", "table", "bridge", injector.table])
 
 
-def _late(ground: FaultInjector, aim: Targets) -> None:
-    delay_begins(ground, aim.victim, DELAY_MILLISECONDS)
+def _add_latency(injector: FaultInjector, targets: Targets) -> None:
+    start_delay(injector, targets.victim, DELAY_MILLISECONDS)
 
 
-def _in_time(ground: FaultInjector, aim: Targets) -> None:
-    delay_ends(ground, aim.victim)
+def _remove_latency(injector: FaultInjector, targets: Targets) -> None:
+    stop_delay(injector, targets.victim)

@@ -11,11 +11,11 @@ from trivet.node.specs.database import DATA_DIRECTORY
 GROUP = "outage"
 STOP_SECONDS = 120.0
 RECOVERY_SECONDS = 300.0
-CLOSED_SECONDS = 60.0
-WITHOUT_HUMAN = Goal(order_gap=90)
+FAIL_CLOSED_SECONDS = 60.0
+AUTO_RECOVERY_GOAL = Goal(order_gap=90)
 
 # Deleting the saved view disables pc.recovery, so the agents must hold an election.
-KILL_AND_FORGET = f"""\
+KILL_AND_DELETE_VIEW = f"""\
 systemctl kill --signal=KILL --kill-whom=main mariadb
 rm -f {DATA_DIRECTORY.default}/gvwstate.dat
 """
@@ -29,8 +29,8 @@ def scenarios() -> Iterator[Scenario]:
         Where.ALL,
         _stop_all,
         limit=RECOVERY_SECONDS,
-        mend=_begin_anew,
-        goal=WITHOUT_HUMAN,
+        mend=_force_stop_all,
+        goal=AUTO_RECOVERY_GOAL,
     )
     yield Scenario(
         "galera-all-killed",
@@ -39,44 +39,44 @@ def scenarios() -> Iterator[Scenario]:
         Where.ALL,
         _kill_all,
         limit=RECOVERY_SECONDS,
-        mend=_begin_anew,
-        goal=WITHOUT_HUMAN,
+        mend=_force_stop_all,
+        goal=AUTO_RECOVERY_GOAL,
     )
     yield Scenario(
         "galera-member-missing",
         GROUP,
         "power off one node permanently, then stop MariaDB on the other two",
         Where.ALL,
-        _stop_without_the_last,
-        limit=CLOSED_SECONDS,
+        _power_off_one_and_stop_others,
+        limit=FAIL_CLOSED_SECONDS,
         mend=_power_on,
         human=True,
     )
 
 
-def _stop_all(ground: FaultInjector, aim: Targets) -> None:
-    for node in aim.victims:
-        ground.on(node, "systemctl stop mariadb", seconds=STOP_SECONDS)
+def _stop_all(injector: FaultInjector, targets: Targets) -> None:
+    for node in targets.victims:
+        injector.on(node, "systemctl stop mariadb", seconds=STOP_SECONDS)
 
 
-def _kill_all(ground: FaultInjector, aim: Targets) -> None:
-    for node in aim.victims:
-        ground.on(node, KILL_AND_FORGET)
+def _kill_all(injector: FaultInjector, targets: Targets) -> None:
+    for node in targets.victims:
+        injector.on(node, KILL_AND_DELETE_VIEW)
 
 
-def _stop_without_the_last(ground: FaultInjector, aim: Targets) -> None:
-    *others, last = aim.victims
-    ground.power_off([last])
+def _power_off_one_and_stop_others(injector: FaultInjector, targets: Targets) -> None:
+    *others, last = targets.victims
+    injector.power_off([last])
     for node in others:
-        ground.on(node, "systemctl stop mariadb", seconds=STOP_SECONDS)
+        injector.on(node, "systemctl stop mariadb", seconds=STOP_SECONDS)
 
 
-def _power_on(ground: FaultInjector, aim: Targets) -> None:
+def _power_on(injector: FaultInjector, targets: Targets) -> None:
     """Start the missing node. Once all members have reported, the agents recover the cluster."""
-    ground.power_on(aim.victims)
+    injector.power_on(targets.victims)
 
 
-def _begin_anew(ground: FaultInjector, aim: Targets) -> None:
+def _force_stop_all(injector: FaultInjector, targets: Targets) -> None:
     """Kill and stop every remaining server, so that the agents can hold a new election."""
-    for node in aim.victims:
-        ground.on(node, "systemctl kill --signal=KILL mariadb; systemctl stop mariadb", seconds=STOP_SECONDS)
+    for node in targets.victims:
+        injector.on(node, "systemctl kill --signal=KILL mariadb; systemctl stop mariadb", seconds=STOP_SECONDS)

@@ -9,9 +9,9 @@ from trivet.chaos.scenario import FaultInjector, Goal, Scenario, Targets, Where
 
 GROUP = "power"
 OFF_SECONDS = 30.0
-BACK_SECONDS = 300.0
-ONE_NODE = Goal(other_gap=3, home_gap=3)
-ALL_NODES = Goal(orders_again=90)
+RECOVERY_SECONDS = 300.0
+ONE_NODE_GOAL = Goal(other_gap=3, home_gap=3)
+ALL_NODES_GOAL = Goal(orders_again=90)
 
 
 def scenarios() -> Iterator[Scenario]:
@@ -21,18 +21,18 @@ def scenarios() -> Iterator[Scenario]:
         ("power-off-session-primary", Where.SESSION_PRIMARY),
     ):
         sentence = f"power off {where} for {OFF_SECONDS:g} s"
-        yield _scenario(name, sentence, where, ONE_NODE)
+        yield _scenario(name, sentence, where, ONE_NODE_GOAL)
     sentence = f"power off all three nodes at once for {OFF_SECONDS:g} s"
-    yield _scenario("power-off-all", sentence, Where.ALL, ALL_NODES)
+    yield _scenario("power-off-all", sentence, Where.ALL, ALL_NODES_GOAL)
 
 
 def _scenario(name: str, sentence: str, where: Where, goal: Goal) -> Scenario:
-    return Scenario(name, GROUP, sentence, where, _off, _on, OFF_SECONDS, BACK_SECONDS, goal=goal)
+    return Scenario(name, GROUP, sentence, where, _power_off, _power_on, OFF_SECONDS, RECOVERY_SECONDS, goal=goal)
 
 
-def _off(ground: FaultInjector, aim: Targets) -> None:
-    ground.power_off(aim.victims)
+def _power_off(injector: FaultInjector, targets: Targets) -> None:
+    injector.power_off(targets.victims)
 
 
-def _on(ground: FaultInjector, aim: Targets) -> None:
-    ground.power_on(aim.victims)
+def _power_on(injector: FaultInjector, targets: Targets) -> None:
+    injector.power_on(targets.victims)

@@ -9,18 +9,18 @@ from trivet.chaos.scenario import FaultInjector, Scenario, Targets, Where
 from trivet.errors import NotBroken
 
 GROUP = "resources"
-LASTS_SECONDS = 30.0
+DURATION_SECONDS = 30.0
 LIMIT_SECONDS = 240.0
-ROOM_MIB = 50
-MOST_MIB = 4 * ROOM_MIB
-BALLAST = "/var/tmp/trivet-chaos-ballast"
-EATER = "trivet-chaos-memory"
-EATER_SECONDS = 60
-FULL = ("Disk quota exceeded", "No space left on device")
-KILLED = ("result: oom-kill", "result: signal", "code=killed/status=KILL")
+FREE_MIB = 50
+FILL_MIB = 4 * FREE_MIB
+FILL_FILE = "/var/tmp/trivet-chaos-ballast"
+MEMORY_UNIT = "trivet-chaos-memory"
+MEMORY_UNIT_SECONDS = 60
+DISK_FULL_MARKERS = ("Disk quota exceeded", "No space left on device")
+KILLED_MARKERS = ("result: oom-kill", "result: signal", "code=killed/status=KILL")
 """systemd-run output that indicates a kill by the kernel, as opposed to a normal exit or a timeout."""
 
-NO_OWN_CLOCK = (
+CLOCK_SKIP_REASON = (
     "containers share the host's clock: time namespaces cover CLOCK_MONOTONIC and CLOCK_BOOTTIME but not "
     "CLOCK_REALTIME, and a preloaded library would affect single programs instead of the whole node"
 )
@@ -28,16 +28,18 @@ NO_OWN_CLOCK = (
 
 def scenarios() -> Iterator[Scenario]:
     for name, where in (("disk-full-reader", Where.READER), ("disk-full-writer", Where.WRITER)):
-        sentence = f"fill the disk of {where} for {LASTS_SECONDS:g} s"
-        yield Scenario(name, GROUP, sentence, where, _fill, _room, LASTS_SECONDS, LIMIT_SECONDS, mend=_restart_failed)
+        sentence = f"fill the disk of {where} for {DURATION_SECONDS:g} s"
+        yield Scenario(
+            name, GROUP, sentence, where, _fill_disk, _free_disk, DURATION_SECONDS, LIMIT_SECONDS, mend=_restart_failed
+        )
     yield Scenario(
         "memory-exhausted",
         GROUP,
         f"exhaust the memory of {Where.READER} until the kernel kills the largest process",
         Where.READER,
-        _eat,
-        _full_up,
-        LASTS_SECONDS,
+        _exhaust_memory,
+        _free_memory,
+        DURATION_SECONDS,
         LIMIT_SECONDS,
         mend=_restart_failed,
     )
@@ -46,46 +48,51 @@ def scenarios() -> Iterator[Scenario]:
         GROUP,
         "shift a node's clock by 10 minutes",
         Where.QUIET,
-        _nothing,
-        obstacle=lambda _injector: NO_OWN_CLOCK,
+        _no_op,
+        obstacle=lambda _injector: CLOCK_SKIP_REASON,
     )
 
 
-def _fill(ground: FaultInjector, aim: Targets) -> None:
-    ground.limit_disk(aim.victim, ROOM_MIB)
-    output = ground.on(aim.victim, f"LC_ALL=C dd if=/dev/zero of={BALLAST} bs=1M count={MOST_MIB} 2>&1; true")
-    if not any(marker in output for marker in FULL):
+def _fill_disk(injector: FaultInjector, targets: Targets) -> None:
+    injector.limit_disk(targets.victim, FREE_MIB)
+    output = injector.on(targets.victim, f"LC_ALL=C dd if=/dev/zero of={FILL_FILE} bs=1M count={FILL_MIB} 2>&1; true")
+    if not any(marker in output for marker in DISK_FULL_MARKERS):
         raise NotBroken(
-            f"the disk of {aim.victim} is not full after writing {MOST_MIB} MiB with {ROOM_MIB} MiB free: {output}"
+            f"the disk of {targets.victim} is not full after writing {FILL_MIB} MiB with {FREE_MIB} MiB free: {output}"
         )
 
 
-def _room(ground: FaultInjector, aim: Targets) -> None:
-    ground.limit_disk(aim.victim, None)
-    ground.on(aim.victim, f"rm -f {BALLAST}")
+def _free_disk(injector: FaultInjector, targets: Targets) -> None:
+    injector.limit_disk(targets.victim, None)
+    injector.on(targets.victim, f"rm -f {FILL_FILE}")
 
 
-def _eat(ground: FaultInjector, aim: Targets) -> None:
-    allocation_mib = 2 * ground.memory_mib(aim.victim)
+def _exhaust_memory(injector: FaultInjector, targets: Targets) -> None:
+    allocation_mib = 2 * injector.memory_mib(targets.victim)
     program = f"blocks = [b'x' * 2**24 for _ in range({allocation_mib // 16})]"
     command = (
-        f"systemd-run --collect --wait --unit={EATER} --property=RuntimeMaxSec={EATER_SECONDS} "
+        f"systemd-run --collect --wait --unit={MEMORY_UNIT} --property=RuntimeMaxSec={MEMORY_UNIT_SECONDS} "
         f'python3 -c "{program}" 2>&1; true'
     )
     # The kernel may kill other processes first, but eventually kills this one.
-    output = ground.on(aim.victim, command, seconds=2 * EATER_SECONDS)
-    if not any(marker in output for marker in KILLED):
-        raise NotBroken(f"allocating {allocation_mib} MiB did not exhaust the memory of {aim.victim}: {output}")
+    output = injector.on(targets.victim, command, seconds=2 * MEMORY_UNIT_SECONDS)
+    if not any(marker in output for marker in KILLED_MARKERS):
+        raise NotBroken(f"allocating {allocation_mib} MiB did not exhaust the memory of {targets.victim}: {output}")
 
 
-def _full_up(ground: FaultInjector, aim: Targets) -> None:
-    ground.on(aim.victim, f"systemctl stop {EATER} 2>/dev/null; systemctl reset-failed {EATER} 2>/dev/null; true")
+def _free_memory(injector: FaultInjector, targets: Targets) -> None:
+    injector.on(
+        targets.victim,
+        f"systemctl stop {MEMORY_UNIT} 2>/dev/null; systemctl reset-failed {MEMORY_UNIT} 2>/dev/null; true",
+    )
 
 
-def _restart_failed(ground: FaultInjector, aim: Targets) -> None:
+def _restart_failed(injector: FaultInjector, targets: Targets) -> None:
     failed = "failed=$(systemctl list-units --failed --plain --no-legend --type=service | sed 's/ .*//')"
-    ground.on(aim.victim, f"{failed}; systemctl reset-failed; systemctl restart mariadb $failed", seconds=LIMIT_SECONDS)
+    injector.on(
+        targets.victim, f"{failed}; systemctl reset-failed; systemctl restart mariadb $failed", seconds=LIMIT_SECONDS
+    )
 
 
-def _nothing(_ground: FaultInjector, _aim: Targets) -> None:
+def _no_op(_injector: FaultInjector, _targets: Targets) -> None:
     pass

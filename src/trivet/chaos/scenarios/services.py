@@ -21,53 +21,55 @@ ORDER = ("web", "cache", "proxy", "gateway", "dns", "database", "redis", "search
 def scenarios() -> Iterator[Scenario]:
     for service in ORDER:
         for daemon in FAULTS[service].daemons:
-            yield from _of_daemon(daemon)
+            yield from _daemon_scenarios(daemon)
     for service in ORDER:
         yield from FAULTS[service].processes()
 
 
-def _of_daemon(daemon: Daemon) -> Iterator[Scenario]:
+def _daemon_scenarios(daemon: Daemon) -> Iterator[Scenario]:
     def scenario(
-        kind: str, words: str, inject: Act, undo: Act | None = None, lasts: float = 0.0, goal: Goal = daemon.goal
+        kind: str, action: str, inject: Act, undo: Act | None = None, lasts: float = 0.0, goal: Goal = daemon.goal
     ) -> Scenario:
-        sentence = f"{words} {daemon.title} on {daemon.where}"
+        sentence = f"{action} {daemon.title} on {daemon.where}"
         return Scenario(
             name=f"{kind}-{daemon.name}", group=GROUP, sentence=sentence, where=daemon.where, inject=inject,
-            undo=undo, lasts=lasts, limit=daemon.limit, mend=_mend(daemon), goal=goal,
-            obstacle=_absent(daemon),
+            undo=undo, lasts=lasts, limit=daemon.limit, mend=_repair_action(daemon), goal=goal,
+            obstacle=_skip_if_absent(daemon),
         )  # fmt: skip
 
-    yield scenario("kill", "send SIGKILL to", _unit(daemon, "systemctl kill --signal=KILL --kill-whom=main $unit"))
+    yield scenario(
+        "kill", "send SIGKILL to", _unit_action(daemon, "systemctl kill --signal=KILL --kill-whom=main $unit")
+    )
     whom = "all" if daemon.whole else "main"
     yield scenario(
         "freeze",
         "send SIGSTOP to",
-        _unit(daemon, f"systemctl kill --signal=STOP --kill-whom={whom} $unit"),
+        _unit_action(daemon, f"systemctl kill --signal=STOP --kill-whom={whom} $unit"),
         lasts=FROZEN_SECONDS,
         goal=Goal(),
     )
-    yield scenario("stop", "stop", _unit(daemon, "systemctl stop $unit"), lasts=STOPPED_SECONDS)
+    yield scenario("stop", "stop", _unit_action(daemon, "systemctl stop $unit"), lasts=STOPPED_SECONDS)
     yield scenario(
         "disable",
         "stop and disable",
-        _unit(daemon, "systemctl disable --quiet --now $unit"),
-        _unit(daemon, "systemctl enable --quiet $unit"),
+        _unit_action(daemon, "systemctl disable --quiet --now $unit"),
+        _unit_action(daemon, "systemctl enable --quiet $unit"),
         STOPPED_SECONDS,
     )
 
 
-def _absent(daemon: Daemon) -> Callable[[FaultInjector], str | None]:
+def _skip_if_absent(daemon: Daemon) -> Callable[[FaultInjector], str | None]:
     """Return a check that skips the scenario if the lab lacks an optional service."""
     patterns = " ".join(f"'{pattern}'" for pattern in daemon.units.split())
     list_units = f"systemctl list-unit-files --plain --no-legend {patterns} || true"
 
-    def obstacle(ground: FaultInjector) -> str | None:
-        return None if ground.on(ground.nodes[0], list_units).strip() else f"the lab has no {daemon.title}"
+    def obstacle(injector: FaultInjector) -> str | None:
+        return None if injector.on(injector.nodes[0], list_units).strip() else f"the lab has no {daemon.title}"
 
     return obstacle if daemon.optional else possible
 
 
-def _unit(daemon: Daemon, command: str) -> Act:
+def _unit_action(daemon: Daemon, command: str) -> Act:
     """Return an action that runs a command with ``$unit`` set to the service's unit."""
     patterns = " ".join(f"'{pattern}'" for pattern in daemon.units.split())
     script = (
@@ -76,14 +78,14 @@ def _unit(daemon: Daemon, command: str) -> Act:
         f"{command}"
     )
 
-    def act(ground: FaultInjector, aim: Targets) -> None:
-        ground.on(aim.victim, script, seconds=daemon.limit)
+    def act(injector: FaultInjector, targets: Targets) -> None:
+        injector.on(targets.victim, script, seconds=daemon.limit)
 
     return act
 
 
-def _mend(daemon: Daemon) -> Act:
-    return _unit(
+def _repair_action(daemon: Daemon) -> Act:
+    return _unit_action(
         daemon,
         "systemctl kill --signal=CONT --kill-whom=all $unit 2>/dev/null; systemctl reset-failed $unit 2>/dev/null\n"
         "systemctl enable --quiet $unit && systemctl restart $unit",

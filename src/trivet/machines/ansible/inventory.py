@@ -12,9 +12,9 @@ from pathlib import Path
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.machines.ansible.inventory_cache import KeptListing
+from trivet.machines.ansible.inventory_cache import ListingCache
 from trivet.machines.ansible.settings import QUIET, ansible_environment
-from trivet.machines.ansible.sources import check, check_readable
+from trivet.machines.ansible.sources import check_readable, check_sources
 from trivet.model.environment import Environment
 from trivet.paths import inventories_directory, labs_directory, machine_inventories_directory
 
@@ -83,7 +83,7 @@ def load_environment(environment: str) -> Environment:
     path = inventory_path(environment)
     listing = inventory_listing(path)
     hosts = listing.get("_meta", {}).get("hostvars", {})
-    check(path, {name for variables in hosts.values() for name in variables})
+    check_sources(path, {name for variables in hosts.values() for name in variables})
     return Environment.from_inventory(listing, path)
 
 
@@ -91,17 +91,17 @@ def inventory_listing(path: Path) -> dict[str, Any]:
     """Return the inventory as printed by :mod:`trivet.machines.ansible.listing`, from the cache if possible."""
     check_readable(path)
     environment = {**os.environ, **ansible_environment(), **QUIET, "ANSIBLE_INVENTORY_UNPARSED_FAILED": "True"}
-    cache = KeptListing(path, environment)
+    cache = ListingCache(path, environment)
     cached = cache.read()
-    text = cached or _listed(path, environment)
-    listing: dict[str, Any] = json.loads(text, object_hook=_plain)
+    text = cached or _run_listing(path, environment)
+    listing: dict[str, Any] = json.loads(text, object_hook=_unwrap_unsafe)
     files = listing["_meta"].pop("files")
     if files is not None and cached is None:
         cache.write(text, files)
     return listing
 
 
-def _listed(path: Path, environment: dict[str, str]) -> str:
+def _run_listing(path: Path, environment: dict[str, str]) -> str:
     completed = subprocess.run(
         # -P: the script's sibling modules must not shadow the standard library.
         [sys.executable, "-P", str(Path(__file__).with_name("listing.py")), "-i", str(path), "--list"],
@@ -113,13 +113,13 @@ def _listed(path: Path, environment: dict[str, str]) -> str:
         timeout=120,
     )
     if completed.returncode != 0:
-        raise InputError(f"{path} cannot be read: {_reason(completed.stderr)}")
+        raise InputError(f"{path} cannot be read: {_extract_errors(completed.stderr)}")
     return completed.stdout
 
 
-def _reason(said: str) -> str:
+def _extract_errors(stderr: str) -> str:
     """Extract the error lines from Ansible's stderr, falling back to all of it."""
-    lines = [line.strip() for line in said.splitlines() if line.strip()]
+    lines = [line.strip() for line in stderr.splitlines() if line.strip()]
     if "Traceback (most recent call last):" in lines:
         # Ansible parses its settings before it installs an error handler.
         return lines[-1].partition(": ")[2] or lines[-1]
@@ -127,6 +127,6 @@ def _reason(said: str) -> str:
     return " ".join(errors or lines)[-1200:]
 
 
-def _plain(value: dict[str, Any]) -> Any:
+def _unwrap_unsafe(value: dict[str, Any]) -> Any:
     # ansible-inventory wraps values that must not be templated.
     return value["__ansible_unsafe"] if set(value) == {"__ansible_unsafe"} else value

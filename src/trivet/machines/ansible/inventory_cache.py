@@ -20,20 +20,20 @@ from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
 
 from trivet.errors import TrivetError
 from trivet.node.common.atomic import PRIVATE, replace_file
-from trivet.paths import cache_directory, made
+from trivet.paths import cache_directory, ensure_directory
 
-KEPT_SECONDS = 12 * 3600
+MAX_AGE_SECONDS = 12 * 3600
 """Shorter than the lifetime of Ansible's fact cache, because variables may depend on facts."""
-SETTLED_SECONDS = 2.0
+MIN_FILE_AGE_SECONDS = 2.0
 """The coarsest file system timestamp resolution. A newer file could change again and keep its timestamp."""
-SETTINGS = ("ANSIBLE_", "TRIVET_", "PYTHON", "HOME")
+VARIABLE_PREFIXES = ("ANSIBLE_", "TRIVET_", "PYTHON", "HOME")
 """Prefixes of the environment variables that affect a listing."""
 SALT_BYTES = 12
-ROUNDS = 10_000
+PBKDF2_ROUNDS = 10_000
 """As in Ansible Vault."""
 
 
-class KeptListing:
+class ListingCache:
     """The cache entry of one inventory. Create it before running Ansible, because it records the start time.
 
     Args:
@@ -43,7 +43,7 @@ class KeptListing:
     def __init__(self, inventory: Path, environment: Mapping[str, str]) -> None:
         self._inventory = inventory
         self._environment = environment
-        self._began = time.time()
+        self._started_at = time.time()
         self._file = cache_directory() / "listings" / hashlib.sha256(os.fsencode(inventory.absolute())).hexdigest()
 
     def read(self) -> str | None:
@@ -51,31 +51,31 @@ class KeptListing:
         try:
             content = self._file.read_bytes()
             salt = content[:SALT_BYTES]
-            entry = json.loads(self._cipher(salt).decrypt(salt, content[SALT_BYTES:], self._circumstances()))
+            entry = json.loads(self._cipher(salt).decrypt(salt, content[SALT_BYTES:], self._associated_data()))
         except (OSError, ValueError, InvalidTag):
             return None
-        is_fresh = 0 <= self._began - entry["began"] < KEPT_SECONDS
-        return str(entry["listing"]) if is_fresh and _states(entry["files"]) == entry["files"] else None
+        is_fresh = 0 <= self._started_at - entry["began"] < MAX_AGE_SECONDS
+        return str(entry["listing"]) if is_fresh and _file_signatures(entry["files"]) == entry["files"] else None
 
-    def write(self, listing: str, opened: Iterable[str]) -> None:
+    def write(self, listing: str, source_paths: Iterable[str]) -> None:
         """Cache a listing, unless one of its source files was just modified or the cache is not writable.
 
         Args:
             source_paths: The files and directories that Ansible read.
         """
         with suppress(OSError, TrivetError):
-            files = _states({*opened, *map(str, self._looked_for())})
-            if any(state and state[0] / 1e9 > self._began - SETTLED_SECONDS for state in files.values()):
+            files = _file_signatures({*source_paths, *map(str, self._watched_paths())})
+            if any(state and state[0] / 1e9 > self._started_at - MIN_FILE_AGE_SECONDS for state in files.values()):
                 return
             salt = os.urandom(SALT_BYTES)
-            plaintext = json.dumps({"began": self._began, "files": files, "listing": listing}).encode()
-            for entry in made(self._file.parent, 0o700).iterdir():
-                if entry.stat().st_mtime < self._began - KEPT_SECONDS:
+            plaintext = json.dumps({"began": self._started_at, "files": files, "listing": listing}).encode()
+            for entry in ensure_directory(self._file.parent, 0o700).iterdir():
+                if entry.stat().st_mtime < self._started_at - MAX_AGE_SECONDS:
                     entry.unlink()
-            ciphertext = self._cipher(salt).encrypt(salt, plaintext, self._circumstances())
+            ciphertext = self._cipher(salt).encrypt(salt, plaintext, self._associated_data())
             replace_file(self._file, salt + ciphertext, PRIVATE, sync=False)
 
-    def _looked_for(self) -> Iterator[Path]:
+    def _watched_paths(self) -> Iterator[Path]:
         """Yield the paths where a new file would matter, and those that Ansible reads before tracking starts."""
         path_variables = ("ANSIBLE_CONFIG", "ANSIBLE_VAULT_PASSWORD_FILE", "ANSIBLE_CACHE_PLUGIN_CONNECTION")
         yield from (Path(self._environment[name]) for name in path_variables)
@@ -89,16 +89,16 @@ class KeptListing:
                 subdirectories[:] = [name for name in subdirectories if not name.startswith(".")]
                 yield from (Path(directory, name) for name in (*subdirectories, *files))
 
-    def _circumstances(self) -> bytes:
-        settings = {name: value for name, value in self._environment.items() if name.startswith(SETTINGS)}
+    def _associated_data(self) -> bytes:
+        settings = {name: value for name, value in self._environment.items() if name.startswith(VARIABLE_PREFIXES)}
         return json.dumps([str(self._inventory), str(Path.cwd()), sys.executable, settings], sort_keys=True).encode()
 
     def _cipher(self, salt: bytes) -> ChaCha20Poly1305:
         password = Path(self._environment["ANSIBLE_VAULT_PASSWORD_FILE"]).read_bytes()
-        return ChaCha20Poly1305(hashlib.pbkdf2_hmac("sha256", password, salt, ROUNDS))
+        return ChaCha20Poly1305(hashlib.pbkdf2_hmac("sha256", password, salt, PBKDF2_ROUNDS))
 
 
-def _states(paths: Iterable[str]) -> dict[str, list[int]]:
+def _file_signatures(paths: Iterable[str]) -> dict[str, list[int]]:
     """Return ctime, inode and size by path; an empty list for a missing file."""
     signatures: dict[str, list[int]] = {}
     for path in paths:

@@ -15,7 +15,7 @@ from trivet.node.specs import deprecated
 from trivet.node.specs.registry import SETTINGS
 from trivet.paths import collection_root
 
-TOPOLOGY = frozenset(
+TOPOLOGY_VARIABLES = frozenset(
     f"trivet_{name}"
     for name in (
         *("address", "admin_networks", "application", "branch", "domains", "environment", "gateway_addresses"),
@@ -29,18 +29,18 @@ TOPOLOGY = frozenset(
     )
 ) | {*balancer.VARIABLES, *package_sources.SETTINGS}
 """Variables that describe an environment and its machines. Roles declare the others in ``argument_specs``."""
-SLIP = 0.9
+TYPO_SIMILARITY = 0.9
 """The similarity from which a name counts as a typo: matches `backup_enable`, but not `trivet_color`."""
 
 
-def _specifications() -> list[Path]:
+def _argument_spec_files() -> list[Path]:
     return sorted((collection_root() / "roles").glob("*/meta/argument_specs.yml"))
 
 
 @cache
-def _of_roles() -> frozenset[str]:
+def _role_variables() -> frozenset[str]:
     names: set[str] = set()
-    for path in _specifications():
+    for path in _argument_spec_files():
         entries = yaml.load(path.read_bytes(), Loader=yaml.CSafeLoader)["argument_specs"]
         names.update(*(entry.get("options") or () for entry in entries.values()))
     return frozenset(names)
@@ -48,24 +48,27 @@ def _of_roles() -> frozenset[str]:
 
 @cache
 def _prefixes() -> tuple[str, ...]:
-    return ("trivet_", "php_", *(f"{path.parents[1].name}_" for path in _specifications()))
+    return ("trivet_", "php_", *(f"{path.parents[1].name}_" for path in _argument_spec_files()))
 
 
-def unread(names: Iterable[str]) -> dict[str, str]:
+def find_unused_variables(names: Iterable[str]) -> dict[str, str]:
     """Find the variables that have a Trivet prefix but are never read. Deprecated names are not reported.
 
     Returns:
         For each such name, the name that was probably intended, or an empty string.
     """
     candidates = sorted(
-        {name for name in names if name.startswith(_prefixes())} - TOPOLOGY - set(SETTINGS) - deprecated.VARIABLES
+        {name for name in names if name.startswith(_prefixes())}
+        - TOPOLOGY_VARIABLES
+        - set(SETTINGS)
+        - deprecated.VARIABLES
     )
     if not candidates:
         return {}
-    known = TOPOLOGY | set(SETTINGS) | _of_roles()
+    known = TOPOLOGY_VARIABLES | set(SETTINGS) | _role_variables()
     suggestions = {}
     for name in candidates:
         if name not in known:
-            close = difflib.get_close_matches(name, known, n=1, cutoff=SLIP)
+            close = difflib.get_close_matches(name, known, n=1, cutoff=TYPO_SIMILARITY)
             suggestions[name] = close[0] if close else ""
     return suggestions

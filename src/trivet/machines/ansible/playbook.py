@@ -23,16 +23,16 @@ from typing import Any
 from trivet.errors import PlaybookError, TrivetError
 from trivet.machines.ansible.settings import ansible_environment
 from trivet.model.environment import Environment
-from trivet.paths import cache_directory, collection_root, made, state_directory
+from trivet.paths import cache_directory, collection_root, ensure_directory, state_directory
 
 # Use Trivet's own interpreter, so that modules can import the packages installed with Trivet.
-CONTROLLER: dict[str, Any] = {
+CONTROLLER_INVENTORY: dict[str, Any] = {
     "all": {
         "hosts": {"localhost": {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}},
     }
 }
-KEPT_LOGS = 50
-TERMINAL = re.compile(r"\x1b\[[0-9;]*m")
+MAX_SAVED_LOGS = 50
+COLOR_CODE = re.compile(r"\x1b\[[0-9;]*m")
 FINAL_EVENTS = ("runner_on_ok", "runner_on_failed", "runner_on_unreachable")
 
 
@@ -125,7 +125,9 @@ def run_on_controller(
 
     Ctrl-C and SIGTERM do not cancel it, so that no machine is left half stopped. The caller's signal handlers apply.
     """
-    return _run(playbook, CONTROLLER, variables=variables, listener=listener, interruptible=False, timeout=timeout).data
+    return _run(
+        playbook, CONTROLLER_INVENTORY, variables=variables, listener=listener, interruptible=False, timeout=timeout
+    ).data
 
 
 def run_in_container(
@@ -165,8 +167,8 @@ def _run(
     import ansible_runner
 
     result = PlaybookResult()
-    base = made(cache_directory() / "runs")
-    made(cache_directory() / "facts", 0o700)
+    base = ensure_directory(cache_directory() / "runs")
+    ensure_directory(cache_directory() / "facts", 0o700)
     private_data_dir = Path(tempfile.mkdtemp(prefix="run-", dir=base))
     # ansible-runner does not restore these handlers, and its own would swallow every later Ctrl-C.
     handlers = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
@@ -183,12 +185,12 @@ def _run(
             cmdline=" ".join(["--check"] * check + ["--diff"] * (check or diff)) or None,
             envvars=ansible_environment(),
             quiet=not verbose,
-            event_handler=lambda event: _record(event, result, listener),
+            event_handler=lambda event: _handle_event(event, result, listener),
             # ansible-runner installs its own signal handlers unless it is given a callback.
             cancel_callback=None if interruptible else (lambda: False),
             timeout=int(timeout),
         )
-        _raise_failure(run, result, playbook)
+        _raise_on_failure(run, result, playbook)
     finally:
         if threading.current_thread() is threading.main_thread():
             for number, handler in handlers.items():
@@ -197,7 +199,7 @@ def _run(
     return result
 
 
-def _record(event: Mapping[str, Any], result: PlaybookResult, listener: Listener) -> bool:
+def _handle_event(event: Mapping[str, Any], result: PlaybookResult, listener: Listener) -> bool:
     kind = event.get("event", "")
     data = event.get("event_data") or {}
     if kind == "playbook_on_task_start":
@@ -214,7 +216,7 @@ def _record(event: Mapping[str, Any], result: PlaybookResult, listener: Listener
     )
     if state == "failed" and data.get("ignore_errors"):
         state = "ok"
-    message = _message(outcome) if state in ("failed", "unreachable") else ""
+    message = _failure_message(outcome) if state in ("failed", "unreachable") else ""
     task_event = PlaybookEvent(
         node=str(data.get("host", "")),
         role=_role(data),
@@ -222,7 +224,7 @@ def _record(event: Mapping[str, Any], result: PlaybookResult, listener: Listener
         state=state,
         seconds=float(data.get("duration") or 0.0),
         message=message,
-        diff=_diff(outcome.get("diff")) if state == "changed" else "",
+        diff=_format_diff(outcome.get("diff")) if state == "changed" else "",
     )
     result.tasks.append(task_event)
     result.ok += state in ("ok", "changed")
@@ -232,7 +234,7 @@ def _record(event: Mapping[str, Any], result: PlaybookResult, listener: Listener
     return True
 
 
-def _diff(parts: Any) -> str:
+def _format_diff(parts: Any) -> str:
     """Format the ``diff`` of a task result as a unified diff."""
     lines: list[str] = []
     for part in parts if isinstance(parts, list) else [parts] if parts else []:
@@ -249,22 +251,22 @@ def _role(data: Mapping[str, Any]) -> str:
     return str(data.get("role") or "").rpartition(".")[2]
 
 
-def _message(outcome: Mapping[str, Any]) -> str:
+def _failure_message(outcome: Mapping[str, Any]) -> str:
     for item in outcome.get("results") or []:
         # The message of a loop only says that all items completed; report the failed item.
         if isinstance(item, Mapping) and (item.get("failed") or item.get("unreachable")):
             subject = item.get(item.get("ansible_loop_var") or "item", "an item")
-            return f"{subject}: {_message({**item, 'results': None})}"
+            return f"{subject}: {_failure_message({**item, 'results': None})}"
     parts = [str(outcome.get(key) or "").strip() for key in ("msg", "stderr", "detail")]
     message = "; ".join(part for part in parts if part)[:2000]
     # A task that runs out of `until` retries has no message.
     return message or (f"gave up after {outcome['attempts']} attempts" if outcome.get("attempts") else "")
 
 
-def _raise_failure(run: Any, result: PlaybookResult, playbook: str) -> None:
+def _raise_on_failure(run: Any, result: PlaybookResult, playbook: str) -> None:
     if run.rc == 0:
         return
-    log_hint = _kept(run, playbook)
+    log_hint = _save_log(run, playbook)
     if result.failures:
         # no_log failures have no message, and earlier failures may have been rescued: use the last with a message.
         cause = next((failure for failure in reversed(result.failures) if failure.message), result.failures[-1])
@@ -274,15 +276,15 @@ def _raise_failure(run: Any, result: PlaybookResult, playbook: str) -> None:
     raise PlaybookError(f"{playbook} ended with status {run.status} (exit code {run.rc}): {output}{log_hint}")
 
 
-def _kept(run: Any, playbook: str) -> str:
+def _save_log(run: Any, playbook: str) -> str:
     """Save the output of a failed playbook. Return a message suffix with its path, or "" if saving fails."""
     stdout_file = Path(run.config.artifact_dir) / "stdout"
     name = f"{time.strftime('%Y-%m-%d-%H%M%S')}-{Path(playbook).stem}-{os.getpid()}.log"
     try:
-        directory = made(state_directory() / "ansible", 0o700)
-        text = TERMINAL.sub("", stdout_file.read_text(encoding="utf-8", errors="replace"))
+        directory = ensure_directory(state_directory() / "ansible", 0o700)
+        text = COLOR_CODE.sub("", stdout_file.read_text(encoding="utf-8", errors="replace"))
         (directory / name).write_text(text, encoding="utf-8")
-        for old in sorted(directory.glob("*.log"))[:-KEPT_LOGS]:
+        for old in sorted(directory.glob("*.log"))[:-MAX_SAVED_LOGS]:
             old.unlink(missing_ok=True)
     except (OSError, TrivetError):
         return ""

@@ -13,20 +13,20 @@ from typing import Any
 import yaml
 
 from trivet.errors import InputError, TrivetError
-from trivet.machines.ansible.settings import QUIET, ansible_environment, program
-from trivet.machines.ansible.yaml_writer import Loader, yaml_of
+from trivet.machines.ansible.settings import QUIET, ansible_environment, ansible_executable
+from trivet.machines.ansible.yaml_writer import Loader, dump_yaml
 from trivet.model.environment import Environment
 from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.specs.registry import secrets_of
 
 PLATFORM_SECRETS = ("redis_password", "agent_channel_secret")
 """Required by every environment. An application declares its own."""
-ADDABLE = ("agent_channel_secret",)
+ADDABLE_SECRETS = ("agent_channel_secret",)
 """Used only between nodes. A converge adds them to an environment created by an earlier Trivet version."""
-RENEWABLE = ("mesh_secret",)
+RENEWABLE_SECRETS = ("mesh_secret",)
 """Removing it from the vault is the documented way to renew it."""
 SENSITIVE = "trivet_sensitive_variables"
-EFFECTS = {
+REGENERATION_EFFECTS = {
     "application_key": "changes the database passwords and PROJECT_ENTROPY at the next deploy",
     "backup_password": "cannot open existing backups",
 }
@@ -35,10 +35,10 @@ EFFECTS = {
 def secret_names(environment: Environment) -> tuple[str, ...]:
     """Return the secrets required by an environment's application, by the platform and by its services."""
     application_secrets = environment.application.secrets if environment.application else ()
-    return tuple(dict.fromkeys((*application_secrets, *PLATFORM_SECRETS, *_of_services(environment))))
+    return tuple(dict.fromkeys((*application_secrets, *PLATFORM_SECRETS, *_service_secrets(environment))))
 
 
-def _of_services(environment: Environment) -> tuple[str, ...]:
+def _service_secrets(environment: Environment) -> tuple[str, ...]:
     return secrets_of(environment.terms)
 
 
@@ -79,7 +79,7 @@ def ensure_secrets(
     content: dict[str, Any] = read_vault(path) if path.exists() else {"trivet_secrets": {}}
     addable = secret_names(environment)
     if path.exists() and not _has_only_variables(content):
-        addable = (*ADDABLE, *_of_services(environment))
+        addable = (*ADDABLE_SECRETS, *_service_secrets(environment))
         check_secrets(environment, optional=addable)
     missing = [name for name in addable if not content["trivet_secrets"].get(name)]
     for name in regenerate:
@@ -88,8 +88,10 @@ def ensure_secrets(
                 f"--regenerate-secret must name a secret that {path} lacks; missing: {', '.join(missing) or 'none'}",
                 f"to replace a secret, remove it first: ansible-vault edit {path}",
             )
-    if lost := [name for name in missing if name in in_use and name not in (*RENEWABLE, *regenerate)]:
-        effects = "; ".join(f"a new {name} {EFFECTS.get(name, 'would differ from the one in use')}" for name in lost)
+    if lost := [name for name in missing if name in in_use and name not in (*RENEWABLE_SECRETS, *regenerate)]:
+        effects = "; ".join(
+            f"a new {name} {REGENERATION_EFFECTS.get(name, 'would differ from the one in use')}" for name in lost
+        )
         options = " ".join(f"--regenerate-secret {name}" for name in (*regenerate, *lost))
         raise InputError(
             f"{path} lacks {', '.join(lost)}, which the nodes already use: {effects}; nothing was changed",
@@ -114,30 +116,30 @@ def check_secrets(environment: Environment, optional: tuple[str, ...] = ()) -> N
     present = read_vault(path)["trivet_secrets"]
     missing = [name for name in secret_names(environment) if name not in optional and not present.get(name)]
     if missing:
-        addable = missing[0] in (*ADDABLE, *_of_services(environment))
+        addable = missing[0] in (*ADDABLE_SECRETS, *_service_secrets(environment))
         command = f"trivet converge {environment.label}" if addable else f"ansible-vault edit {path}"
-        if missing[0] in EFFECTS:
+        if missing[0] in REGENERATION_EFFECTS:
             command = f"if it was ever used, restore it from a copy of the vault; otherwise {command}"
         raise InputError(f"{path}: trivet_secrets.{missing[0]} is missing", command)
 
 
 def read_vault(path: Path) -> dict[str, Any]:
     """Decrypt and parse a vault file. The result always has the key ``trivet_secrets``."""
-    content = yaml.load(_vault("view", path), Loader=Loader) or {}
+    content = yaml.load(_run_ansible_vault("view", path), Loader=Loader) or {}
     return {**content, "trivet_secrets": content.get("trivet_secrets") or {}}
 
 
 def write_vault(path: Path, content: Mapping[str, Any]) -> None:
     """Encrypt ``content`` and replace the vault file with it."""
-    text = yaml_of(content, path, "---\n")
+    text = dump_yaml(content, path, "---\n")
     path.parent.mkdir(parents=True, exist_ok=True)
-    replace_file(path, _vault("encrypt", path, text), PRIVATE)
+    replace_file(path, _run_ansible_vault("encrypt", path, text), PRIVATE)
 
 
-def _vault(verb: str, path: Path, text: str = "") -> str:
+def _run_ansible_vault(action: str, path: Path, text: str = "") -> str:
     """Decrypt a file (``view``) or encrypt a text (``encrypt``). The plaintext is never written to disk."""
     completed = subprocess.run(
-        [program("ansible-vault"), verb, str(path) if verb == "view" else "--output=-"],
+        [ansible_executable("ansible-vault"), action, str(path) if action == "view" else "--output=-"],
         env={**os.environ, **ansible_environment(), **QUIET},
         capture_output=True,
         encoding="utf-8",
@@ -149,7 +151,7 @@ def _vault(verb: str, path: Path, text: str = "") -> str:
         stderr = " ".join(completed.stderr.split())[-300:]
         password_file = ansible_environment()["ANSIBLE_VAULT_PASSWORD_FILE"]
         message = f"{path} cannot be opened with the vault password in {password_file}: {stderr}"
-        if verb == "view":
+        if action == "view":
             raise InputError(message)
         raise TrivetError(message)
     return completed.stdout

@@ -12,10 +12,10 @@ from pathlib import Path
 
 from trivet.errors import InputError, TrivetError
 from trivet.model.environment import UNATTENDED_SSH
-from trivet.paths import cache_directory, collections_path, configuration_directory, labs_directory, made
+from trivet.paths import cache_directory, collections_path, configuration_directory, ensure_directory, labs_directory
 
 # Ansible's search order: https://docs.ansible.com/ansible/latest/reference_appendices/config.html
-OPERATORS_CONFIGURATIONS = (Path("ansible.cfg"), Path("~/.ansible.cfg"), Path("/etc/ansible/ansible.cfg"))
+CONFIG_SEARCH_PATHS = (Path("ansible.cfg"), Path("~/.ansible.cfg"), Path("/etc/ansible/ansible.cfg"))
 INVENTORY_PLUGINS = (
     "trivet.commerce.lab",
     "trivet.commerce.shared",
@@ -29,7 +29,7 @@ SSH_ARGUMENTS = (
     "-o ControlMaster=auto -o ControlPersist=120s -o PreferredAuthentications=publickey -o RequestTTY=no "
     + " ".join(UNATTENDED_SSH)
 )
-LONGEST_FOLDER = 75
+MAX_SOCKET_DIRECTORY_LENGTH = 75
 """A socket path is limited to 107 characters, and Ansible and OpenSSH append up to 30."""
 QUIET = {"ANSIBLE_VERBOSITY": "0", "ANSIBLE_DEBUG": "False"}
 """For Ansible commands whose output Trivet parses: any verbosity would add other text."""
@@ -48,7 +48,7 @@ def vault_password_file() -> Path:
         return path
     path = configuration_directory() / "vault-password"
     if not path.exists():
-        made(path.parent, 0o700)
+        ensure_directory(path.parent, 0o700)
         handle = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
         with os.fdopen(handle, "w") as stream:
             stream.write(secrets.token_urlsafe(32) + "\n")
@@ -62,11 +62,11 @@ def configuration_file() -> Path:
         if not path.exists():
             raise InputError(f"$ANSIBLE_CONFIG is {configured!r}, but {path} does not exist", "unset ANSIBLE_CONFIG")
         return path / "ansible.cfg" if path.is_dir() else path
-    candidates = [candidate.expanduser().absolute() for candidate in OPERATORS_CONFIGURATIONS]
-    return next((path for path in candidates if _counts(path)), Path(__file__).with_name("ansible.cfg"))
+    candidates = [candidate.expanduser().absolute() for candidate in CONFIG_SEARCH_PATHS]
+    return next((path for path in candidates if _is_usable_config(path)), Path(__file__).with_name("ansible.cfg"))
 
 
-def _counts(configuration: Path) -> bool:
+def _is_usable_config(configuration: Path) -> bool:
     """Return whether the file exists in a directory that is not world-writable. Ansible ignores it otherwise."""
     return configuration.is_file() and not configuration.parent.stat().st_mode & stat.S_IWOTH
 
@@ -75,7 +75,7 @@ def ansible_environment() -> dict[str, str]:
     """Return the environment variables for every Ansible process that Trivet starts."""
     cache = cache_directory()
     configuration = configuration_file()
-    vars_plugins = _operators("ANSIBLE_VARS_ENABLED", configuration, "defaults", "vars_plugins_enabled")
+    vars_plugins = _operator_setting("ANSIBLE_VARS_ENABLED", configuration, "defaults", "vars_plugins_enabled")
     return {
         "ANSIBLE_CONFIG": str(configuration),
         # ansible-runner finds ansible-playbook on the PATH.
@@ -93,7 +93,7 @@ def ansible_environment() -> dict[str, str]:
         "ANSIBLE_RETRY_FILES_ENABLED": "False",
         "ANSIBLE_DEPRECATION_WARNINGS": "False",
         # Interpreter discovery would cache a versioned path, which a Debian upgrade removes.
-        "ANSIBLE_PYTHON_INTERPRETER": _operators(
+        "ANSIBLE_PYTHON_INTERPRETER": _operator_setting(
             "ANSIBLE_PYTHON_INTERPRETER", configuration, "defaults", "interpreter_python"
         )
         or "/usr/bin/python3",
@@ -102,10 +102,11 @@ def ansible_environment() -> dict[str, str]:
         "ANSIBLE_SSH_CONTROL_PATH_DIR": str(sockets_directory()),
         # Made absolute for the inventory plugin, which runs in another working directory.
         "TRIVET_LABS": str(labs_directory()),
-        "ANSIBLE_REMOTE_USER": _operators("ANSIBLE_REMOTE_USER", configuration, "defaults", "remote_user") or "root",
+        "ANSIBLE_REMOTE_USER": _operator_setting("ANSIBLE_REMOTE_USER", configuration, "defaults", "remote_user")
+        or "root",
         # ssh uses the first value of a repeated option.
         "ANSIBLE_SSH_ARGS": " ".join(
-            (SSH_ARGUMENTS, _operators("ANSIBLE_SSH_ARGS", configuration, "ssh_connection", "ssh_args"))
+            (SSH_ARGUMENTS, _operator_setting("ANSIBLE_SSH_ARGS", configuration, "ssh_connection", "ssh_args"))
         ).strip(),
     }
 
@@ -113,15 +114,15 @@ def ansible_environment() -> dict[str, str]:
 def sockets_directory() -> Path:
     """Return the directory for Ansible's SSH control sockets, creating it if necessary."""
     default = cache_directory() / "ssh"
-    if len(str(default)) <= LONGEST_FOLDER:
-        return made(default, 0o700)
-    fallback = made(Path("/tmp") / f"trivet-ssh-{os.getuid()}", 0o700)
+    if len(str(default)) <= MAX_SOCKET_DIRECTORY_LENGTH:
+        return ensure_directory(default, 0o700)
+    fallback = ensure_directory(Path("/tmp") / f"trivet-ssh-{os.getuid()}", 0o700)
     if fallback.stat().st_uid != os.getuid() or fallback.is_symlink():
         raise TrivetError(f"{fallback} belongs to another user", f"set XDG_CACHE_HOME to a path shorter than {default}")
     return fallback
 
 
-def _operators(variable: str, configuration: Path, section: str, key: str) -> str:
+def _operator_setting(variable: str, configuration: Path, section: str, key: str) -> str:
     """Return an Ansible setting from the operator's environment or configuration file; "" if it is not set."""
     if value := os.environ.get(variable):
         return value
@@ -133,7 +134,7 @@ def _operators(variable: str, configuration: Path, section: str, key: str) -> st
     return parser.get(section, key, fallback="")
 
 
-def program(name: str) -> str:
+def ansible_executable(name: str) -> str:
     """Return the path of an Ansible command, preferring the one installed alongside this Python."""
     path = Path(sys.executable).parent / name
     return str(path) if path.exists() else name

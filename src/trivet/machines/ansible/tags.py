@@ -12,15 +12,15 @@ from trivet.paths import collection_root
 IMPORT = "ansible.builtin.import_playbook"
 
 
-def tags_of(playbook: str) -> set[str]:
+def playbook_tags(playbook: str) -> set[str]:
     """Return the tags of the plays and tasks in a playbook under playbooks/, including imported playbooks."""
-    return _tags(collection_root() / "playbooks" / playbook) - {"always"}
+    return _collect_tags(collection_root() / "playbooks" / playbook) - {"always"}
 
 
-def _tags(path: Path) -> set[str]:
+def _collect_tags(path: Path) -> set[str]:
     tags: set[str] = set()
     for play in yaml.safe_load(path.read_bytes()):
         if IMPORT in play:
-            tags |= _tags(path.parent / play[IMPORT])
+            tags |= _collect_tags(path.parent / play[IMPORT])
         tags |= {item["tags"] for item in (play, *play.get("tasks", ())) if "tags" in item}
     return tags

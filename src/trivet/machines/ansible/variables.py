@@ -13,14 +13,14 @@ import yaml
 from trivet.errors import InputError
 from trivet.machines.ansible.secrets import SENSITIVE as SENSITIVE
 from trivet.machines.ansible.secrets import read_vault, secrets_file, write_vault
-from trivet.machines.ansible.yaml_writer import yaml_of
+from trivet.machines.ansible.yaml_writer import dump_yaml
 from trivet.model.environment import Environment
 from trivet.node.common.atomic import replace_file
 from trivet.release.project.variables import ENVIRONMENT, NAME
-from trivet.user_input import LARGEST_BYTES, LARGEST_MIB, PROCESS_VARIABLE_NAME
+from trivet.user_input import MAX_INPUT_BYTES, MAX_INPUT_MIB, PROCESS_VARIABLE_NAME
 
 PLAIN = "trivet_variables"
-HEAD = "# Application variables, managed by `trivet variable`. You can also edit this file by hand.\n---\n"
+FILE_HEADER = "# Application variables, managed by `trivet variable`. You can also edit this file by hand.\n---\n"
 
 
 def variables_file(environment: Environment) -> Path:
@@ -30,21 +30,21 @@ def variables_file(environment: Environment) -> Path:
 
 def variables_of(environment: Environment) -> dict[str, str]:
     """Return both the plain and the sensitive variables."""
-    return given(environment, PLAIN) | given(environment, SENSITIVE)
+    return variables_under(environment, PLAIN) | variables_under(environment, SENSITIVE)
 
 
-def given(environment: Environment, key: str) -> dict[str, str]:
+def variables_under(environment: Environment, key: str) -> dict[str, str]:
     """Return the variables under the inventory key ``key``, with their values as strings."""
     values = environment.variables.get(key) or {}
     if not isinstance(values, Mapping) or not all(isinstance(value, str | int | float) for value in values.values()):
         raise InputError(f"{environment.inventory}: {key} must be a dictionary of scalar values")
     if all(isinstance(value, str) for value in values.values()):
         return {str(name): str(value) for name, value in values.items()}
-    spellings = _written(variables_file(environment), key)
-    return {str(name): _text(value, spellings.get(str(name))) for name, value in values.items()}
+    spellings = _raw_scalars(variables_file(environment), key)
+    return {str(name): _to_string(value, spellings.get(str(name))) for name, value in values.items()}
 
 
-def _written(path: Path, key: str) -> dict[str, str]:
+def _raw_scalars(path: Path, key: str) -> dict[str, str]:
     """Return the values under ``key`` as spelled in the file, before YAML converts them to numbers or booleans."""
     try:
         top = yaml.compose(path.read_text(encoding="utf-8"), Loader=yaml.CSafeLoader) if path.is_file() else None
@@ -56,12 +56,12 @@ def _written(path: Path, key: str) -> dict[str, str]:
     return {}
 
 
-def _text(value: str | int | float, written: str | None) -> str:
+def _to_string(value: str | int | float, spelling: str | None) -> str:
     """Return a value as it was spelled: ``yes`` rather than ``True``, ``0612345670`` rather than ``103402424``."""
     if isinstance(value, str):
         return value
-    if written is not None and yaml.safe_load(written) == value:
-        return written
+    if spelling is not None and yaml.safe_load(spelling) == value:
+        return spelling
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
@@ -85,8 +85,8 @@ def check_value(name: str, value: str) -> None:
         before = value[: error.start]
         position = f"line {before.count(chr(10)) + 1}, column {error.start - before.rfind(chr(10))}"
         raise InputError(f"the value of {name} is not UTF-8 ({position}); save the file as UTF-8") from error
-    if size > LARGEST_BYTES:
-        raise InputError(f"the value of {name} is larger than {LARGEST_MIB} MiB")
+    if size > MAX_INPUT_BYTES:
+        raise InputError(f"the value of {name} is larger than {MAX_INPUT_MIB} MiB")
     if "\0" in value:
         raise InputError(f"the value of {name} must not contain a NUL character")
 
@@ -97,8 +97,8 @@ def set_variable(environment: Environment, name: str, value: str, *, sensitive: 
     check_value(name, value)
     target_key, other_key = (SENSITIVE, PLAIN) if sensitive else (PLAIN, SENSITIVE)
     # Write before deleting, so that a rejected value leaves the previous one in place.
-    changed = _store(environment, target_key, _changed(environment, target_key, name, value))
-    return _store(environment, other_key, _changed(environment, other_key, name, None)) or changed
+    changed = _store(environment, target_key, _with_value(environment, target_key, name, value))
+    return _store(environment, other_key, _with_value(environment, other_key, name, None)) or changed
 
 
 def delete_variable(environment: Environment, name: str) -> None:
@@ -106,12 +106,14 @@ def delete_variable(environment: Environment, name: str) -> None:
     if name not in variables_of(environment):
         raise InputError(f"{environment.name} has no variable {name}", f"trivet variable list {environment.label}")
     for key in (PLAIN, SENSITIVE):
-        _store(environment, key, _changed(environment, key, name, None))
+        _store(environment, key, _with_value(environment, key, name, None))
 
 
-def _changed(environment: Environment, key: str, name: str, value: str | None) -> dict[str, str]:
+def _with_value(environment: Environment, key: str, name: str, value: str | None) -> dict[str, str]:
     others = {
-        other_name: other_value for other_name, other_value in given(environment, key).items() if other_name != name
+        other_name: other_value
+        for other_name, other_value in variables_under(environment, key).items()
+        if other_name != name
     }
     return others if value is None else {**others, name: value}
 
@@ -122,14 +124,14 @@ def _store(environment: Environment, key: str, values: dict[str, str]) -> bool:
     Raises:
         InputError: Another inventory file defines ``key``, so one definition would override the other.
     """
-    before = given(environment, key)
+    before = variables_under(environment, key)
     if values == before:
         return False
     path = secrets_file(environment) if key == SENSITIVE else variables_file(environment)
-    content = _content(path, key)
-    spellings = _written(path, key)
+    content = _read_file(path, key)
+    spellings = _raw_scalars(path, key)
     if {
-        str(name): _text(value, spellings.get(str(name))) for name, value in (content.get(key) or {}).items()
+        str(name): _to_string(value, spellings.get(str(name))) for name, value in (content.get(key) or {}).items()
     } != before:
         raise InputError(
             f"{key} of {environment.name} is defined in another file of {environment.inventory}: move it to {path}"
@@ -138,11 +140,11 @@ def _store(environment: Environment, key: str, values: dict[str, str]) -> bool:
     if key == SENSITIVE:
         write_vault(path, content)
     else:
-        _write(path, content)
+        _write_file(path, content)
     return True
 
 
-def _content(path: Path, key: str) -> dict[str, Any]:
+def _read_file(path: Path, key: str) -> dict[str, Any]:
     if not path.exists():
         return {}
     if key == SENSITIVE:
@@ -156,7 +158,7 @@ def _content(path: Path, key: str) -> dict[str, Any]:
     return content
 
 
-def _write(path: Path, content: Mapping[str, Any]) -> None:
-    text = yaml_of(content, path, HEAD)
+def _write_file(path: Path, content: Mapping[str, Any]) -> None:
+    text = dump_yaml(content, path, FILE_HEADER)
     path.parent.mkdir(parents=True, exist_ok=True)
     replace_file(path, text)

@@ -11,7 +11,7 @@ from typing import Any
 import yaml
 
 from trivet.errors import InputError
-from trivet.user_input import too_large
+from trivet.user_input import size_limit_error
 
 UNSAFE = "!unsafe"
 
@@ -41,7 +41,7 @@ Loader.add_constructor(UNSAFE, lambda _loader, node: Literal(node.value))
 _Dumper.add_representer(Literal, _represent)
 
 
-def yaml_of(content: Mapping[str, Any], path: Path, head: str) -> str:
+def dump_yaml(content: Mapping[str, Any], path: Path, header: str) -> str:
     """Serialize ``content`` so that Ansible reads it back unchanged.
 
     Args:
@@ -54,8 +54,8 @@ def yaml_of(content: Mapping[str, Any], path: Path, head: str) -> str:
     data = dict(content)
     for allow_unicode in (True, False):
         try:
-            text = head + yaml.dump(data, Dumper=_Dumper, sort_keys=True, allow_unicode=allow_unicode)
-            if size_error := too_large(len(text.encode())):
+            text = header + yaml.dump(data, Dumper=_Dumper, sort_keys=True, allow_unicode=allow_unicode)
+            if size_error := size_limit_error(len(text.encode())):
                 raise InputError(f"with this value {path} {size_error}; nothing was written")
             if yaml.load(text, Loader=Loader) == data:
                 return text

@@ -16,18 +16,25 @@ from typing import Any
 
 from trivet.errors import InputError, RemoteError
 from trivet.machines.app_access import unpack
-from trivet.machines.app_access.streams import ErrorOutput, Sink, copy, fed, output_of, unpacked
+from trivet.machines.app_access.streams import (
+    ErrorOutput,
+    Sink,
+    copy_stream,
+    extract_archive,
+    run_with_input,
+    stream_output,
+)
 from trivet.machines.remote import NodeCommand, Nodes, node_command
 from trivet.model import Environment, Node
 from trivet.node.services.application.shell import NO_RELEASE
-from trivet.release.project.findings import near
-from trivet.text import lines_of
+from trivet.release.project.findings import did_you_mean
+from trivet.text import read_lines
 
 AGENT = "trivet-agent"
 HOME = "/app"
 SHELL = "bash"
 
-Tell = Callable[[str, str], None]
+NodeLineCallback = Callable[[str, str], None]
 """Called with a node's name and a line of its output."""
 
 
@@ -47,27 +54,27 @@ class DumpChoice:
     schema_only: bool = False
     options: tuple[str, ...] = ()
 
-    def words(self, inside: ApplicationClient, relationship: str) -> tuple[list[str], list[str]]:
+    def dump_arguments(self, client: ApplicationClient, relationship: str) -> tuple[list[str], list[str]]:
         """Return the options for ``mariadb-dump`` and the tables to limit it to. Each pattern must match a table."""
         options = [*self.options, *(["--no-data"] if self.schema_only else [])]
         if not (self.tables or self.excluded):
             return options, []
-        known, database = inside.tables(relationship), str(inside.relationships[relationship]["path"])
-        excluded = _fitting(self.excluded, known, database)
+        known, database = client.tables(relationship), str(client.relationships[relationship]["path"])
+        excluded = _match_tables(self.excluded, known, database)
         if self.tables:
-            selected = [name for name in _fitting(self.tables, known, database) if name not in excluded]
+            selected = [name for name in _match_tables(self.tables, known, database) if name not in excluded]
             if not selected:
                 raise InputError("no table is left to dump: --exclude-table excludes every table selected by --table")
             return options, selected
         return [*options, *(f"--ignore-table={database}.{name}" for name in excluded)], []
 
 
-def _fitting(patterns: Sequence[str], known: Sequence[str], database: str) -> list[str]:
+def _match_tables(patterns: Sequence[str], known: Sequence[str], database: str) -> list[str]:
     tables: dict[str, None] = {}
     for pattern in patterns:
         matches = fnmatch.filter(known, pattern)
         if not matches:
-            raise InputError(f"the database {database} has no table {pattern}{near(pattern, known)}")
+            raise InputError(f"the database {database} has no table {pattern}{did_you_mean(pattern, known)}")
         tables |= dict.fromkeys(matches)
     return list(tables)
 
@@ -97,27 +104,27 @@ class ApplicationClient:
             "relationships": self.relationships,
         }
 
-    def shell(self, words: Sequence[str], *, terminal: bool) -> NodeCommand:
+    def shell(self, argv: Sequence[str], *, terminal: bool) -> NodeCommand:
         """Build the command that runs ``argv`` in the application's environment, or opens a shell if it is empty."""
-        return node_command(self.node, [*_agent(self.application), "shell", "--", *words], terminal=terminal)
+        return node_command(self.node, [*_agent_argv(self.application), "shell", "--", *argv], terminal=terminal)
 
-    def client(self, relationship: str, words: Sequence[str] = (), *, terminal: bool) -> NodeCommand:
+    def client(self, relationship: str, argv: Sequence[str] = (), *, terminal: bool) -> NodeCommand:
         """Build the command that opens a database client."""
-        return self._database("sql", relationship, words, terminal=terminal)
+        return self._database_command("sql", relationship, argv, terminal=terminal)
 
-    def ask(self, relationship: str, question: str) -> str:
+    def query(self, relationship: str, statement: str) -> str:
         """Run a read-only SQL statement. Return one line per row, with tab-separated values."""
-        argv = ["--batch", "--skip-column-names", f"--execute={question}"]
-        command = self._database("sql", self._reader(relationship), argv, terminal=False)
-        with output_of(command, f"the database {relationship} of {self.node.name}") as stream:
+        argv = ["--batch", "--skip-column-names", f"--execute={statement}"]
+        command = self._database_command("sql", self._read_only_relationship(relationship), argv, terminal=False)
+        with stream_output(command, f"the database {relationship} of {self.node.name}") as stream:
             return stream.read().decode()
 
     def tables(self, relationship: str) -> tuple[str, ...]:
         """Return the names of a database's tables and views."""
-        return tuple(self.ask(relationship, "SHOW TABLES").split())
+        return tuple(self.query(relationship, "SHOW TABLES").split())
 
     def dump(
-        self, relationship: str, target: Sink, tell: Callable[[int], None], choice: DumpChoice | None = None
+        self, relationship: str, target: Sink, on_progress: Callable[[int], None], choice: DumpChoice | None = None
     ) -> None:
         """Write a consistent SQL dump to ``target``, reading from a node other than the writer if possible.
 
@@ -126,10 +133,12 @@ class ApplicationClient:
             choice: What to dump; everything by default.
         """
         choice = choice or DumpChoice()
-        argv, tables = choice.words(self, relationship)
-        command = self._database("dump", self._reader(relationship), argv, terminal=False, only=tables)
-        with output_of(command, f"the dump of {relationship} on {self.node.name}") as stream:
-            copy(stream, target, tell)
+        argv, tables = choice.dump_arguments(self, relationship)
+        command = self._database_command(
+            "dump", self._read_only_relationship(relationship), argv, terminal=False, tables=tables
+        )
+        with stream_output(command, f"the dump of {relationship} on {self.node.name}") as stream:
+            copy_stream(stream, target, on_progress)
 
     def load(self, relationship: str, lines: Iterable[bytes], *, schema: str = "", user: str = "") -> None:
         """Execute SQL, such as a dump, as the application's database user.
@@ -142,34 +151,34 @@ class ApplicationClient:
         Raises:
             RemoteError: A statement failed. The statements before it were executed.
         """
-        command = self._database(
+        command = self._database_command(
             "load", relationship, [f"--user={user}"] if user else [], terminal=False, schema=schema
         )
-        fed(command, lines, f"the database {relationship} of {self.node.name}")
+        run_with_input(command, lines, f"the database {relationship} of {self.node.name}")
 
-    def _reader(self, relationship: str) -> str:
+    def _read_only_relationship(self, relationship: str) -> str:
         """Return the read-only counterpart of a relationship if there is one, else the relationship itself."""
         read_only = f"{relationship}-slave"
         return read_only if read_only in self.relationships else relationship
 
-    def run(self, command: str, say: Callable[[str], None]) -> None:
+    def run(self, command: str, on_line: Callable[[str], None]) -> None:
         """Run a shell command in the application's environment, passing each line of output to ``on_line``."""
         argv = self.shell([SHELL, "-c", f"{command} 2>&1"], terminal=False)
-        with output_of(argv, f"`{command}` on {self.node.name}") as stream:
-            for line in lines_of(stream):
-                say(line)
+        with stream_output(argv, f"`{command}` on {self.node.name}") as stream:
+            for line in read_lines(stream):
+                on_line(line)
 
-    def read(self, words: Sequence[str]) -> bytes:
+    def read(self, argv: Sequence[str]) -> bytes:
         """Run a command in the application's environment and return its standard output."""
-        with output_of(self.shell(words, terminal=False), f"`{' '.join(words)}` on {self.node.name}") as stream:
+        with stream_output(self.shell(argv, terminal=False), f"`{' '.join(argv)}` on {self.node.name}") as stream:
             return stream.read()
 
-    def feed(self, words: Sequence[str], content: bytes, what: str) -> None:
+    def run_with_input(self, argv: Sequence[str], content: bytes, description: str) -> None:
         """Run a command with ``content``, which may be secret, on stdin. Error messages start with ``description``."""
-        fed(self.shell(words, terminal=False), [content], what)
+        run_with_input(self.shell(argv, terminal=False), [content], description)
 
     def copy_mount(
-        self, path: str, to: ApplicationClient, exclude: Sequence[str], wanted: Callable[[str], bool]
+        self, path: str, to: ApplicationClient, exclude: Sequence[str], should_copy: Callable[[str], bool]
     ) -> int:
         """Copy a mount to another environment, overwriting files of the same name. Return the number of files.
 
@@ -177,16 +186,16 @@ class ApplicationClient:
             exclude: ``tar`` patterns of the files to skip.
             should_copy: Called with the name of each file and directory.
         """
-        source, target = self.need_mount(path), to.need_mount(path)
+        source, target = self.mount_path(path), to.mount_path(path)
         patterns = [f"--exclude={pattern}" for pattern in exclude]
         pack_command = self.shell(
             ["tar", "--create", *patterns, "--warning=no-file-changed", "--directory", source, "."], terminal=False
         )
-        unpack_command = to.shell(_unpacking(target), terminal=False)
+        unpack_command = to.shell(_unpack_argv(target), terminal=False)
         file_count = 0
         with (
             ErrorOutput() as stderr,
-            output_of(pack_command, f"{source} of {self.node.name}", ended_well=(0, 1)) as stream,
+            stream_output(pack_command, f"{source} of {self.node.name}", success_codes=(0, 1)) as stream,
         ):
             with unpack_command.running(stdin=subprocess.PIPE, stderr=stderr.stream) as process:
                 assert process.stdin is not None
@@ -196,17 +205,17 @@ class ApplicationClient:
                     tarfile.open(fileobj=process.stdin, mode="w|", format=tarfile.PAX_FORMAT) as target_archive,
                 ):
                     for member in source_archive:
-                        if (member.isfile() or member.isdir()) and wanted(member.name):
+                        if (member.isfile() or member.isdir()) and should_copy(member.name):
                             target_archive.addfile(
                                 member, source_archive.extractfile(member) if member.isfile() else None
                             )
                             file_count += member.isfile()
                 with suppress(BrokenPipeError):
                     process.stdin.close()
-            stderr.need(process.returncode, f"{target} of {to.node.name}")
+            stderr.raise_on_failure(process.returncode, f"{target} of {to.node.name}")
         return file_count
 
-    def download(self, mount: str, target: Path, exclude: Sequence[str], tell: Callable[[str], None]) -> int:
+    def download(self, mount: str, target: Path, exclude: Sequence[str], on_file: Callable[[str], None]) -> int:
         """Download a mount, overwriting local files of the same name. Return the number of files.
 
         Args:
@@ -214,30 +223,32 @@ class ApplicationClient:
             exclude: ``tar`` patterns of the files to skip.
             on_file: Called with each file name.
         """
-        path = self.need_mount(mount)
+        path = self.mount_path(mount)
         patterns = [f"--exclude={pattern}" for pattern in exclude]
         # Files that change during the download are accepted: any other reader of the mount would see the same.
         argv = ["tar", "--create", *patterns, "--warning=no-file-changed", "--directory", path, "."]
         target.mkdir(parents=True, exist_ok=True)
-        with output_of(self.shell(argv, terminal=False), f"{path} of {self.node.name}", ended_well=(0, 1)) as stream:
-            return unpacked(stream, target, tell)
+        with stream_output(
+            self.shell(argv, terminal=False), f"{path} of {self.node.name}", success_codes=(0, 1)
+        ) as stream:
+            return extract_archive(stream, target, on_file)
 
-    def upload(self, mount: str, source: Path, tell: Callable[[str], None]) -> int:
+    def upload(self, mount: str, source: Path, on_file: Callable[[str], None]) -> int:
         """Upload a directory's contents to a mount as the application's user. Return the number of files.
 
         Files of the same name are overwritten. ``on_file`` is called with each file name.
         """
-        path = self.need_mount(mount)
+        path = self.mount_path(mount)
         if not source.is_dir():
             raise InputError(f"{source} is not a directory")
-        argv = _unpacking(path)
+        argv = _unpack_argv(path)
         file_count = 0
 
         def counted(member: tarfile.TarInfo) -> tarfile.TarInfo:
             nonlocal file_count
             if member.isfile():
                 file_count += 1
-                tell(member.name.removeprefix("./"))
+                on_file(member.name.removeprefix("./"))
             return member
 
         command = self.shell(argv, terminal=False)
@@ -252,17 +263,17 @@ class ApplicationClient:
                     archive.add(source, arcname=".", filter=counted)
                 with suppress(BrokenPipeError):
                     process.stdin.close()
-            stderr.need(process.returncode, f"{path} of {self.node.name}")
+            stderr.raise_on_failure(process.returncode, f"{path} of {self.node.name}")
         return file_count
 
-    def _database(
+    def _database_command(
         self,
         client: str,
         relationship: str,
-        words: Sequence[str],
+        argv: Sequence[str],
         *,
         terminal: bool,
-        only: Sequence[str] = (),
+        tables: Sequence[str] = (),
         schema: str = "",
     ) -> NodeCommand:
         databases = [name for name, item in self.relationships.items() if item["scheme"] == "mysql"]
@@ -270,13 +281,13 @@ class ApplicationClient:
             raise InputError(
                 f"{self.environment.name} has no database {relationship}; it has {', '.join(databases) or 'none'}"
             )
-        options = [*(f"--table={name}" for name in only), *([f"--schema={schema}"] if schema else [])]
-        agent_argv = [*_agent(self.application), "database", *options, client, relationship, "--", *words]
+        options = [*(f"--table={name}" for name in tables), *([f"--schema={schema}"] if schema else [])]
+        agent_argv = [*_agent_argv(self.application), "database", *options, client, relationship, "--", *argv]
         return node_command(self.node, agent_argv, terminal=terminal)
 
-    def need_mount(self, name: str) -> str:
+    def mount_path(self, name: str) -> str:
         """Return a mount's absolute path inside the application. Raise an InputError if there is no such mount."""
-        path = _within(name)
+        path = _relative_mount_path(name)
         if path not in self.mounts:
             raise InputError(
                 f"{self.environment.name} has no mount {name}; it has {', '.join(self.mounts) or 'none'}",
@@ -285,11 +296,13 @@ class ApplicationClient:
         return f"{HOME}/{path}"
 
 
-def _agent(application: str) -> list[str]:
+def _agent_argv(application: str) -> list[str]:
     return [AGENT, "application", *(["--of", application] if application else [])]
 
 
-def enter(environment: Environment, node: str = "", *, mount: str = "", application: str = "") -> ApplicationClient:
+def connect_to_application(
+    environment: Environment, node: str = "", *, mount: str = "", application: str = ""
+) -> ApplicationClient:
     """Connect to the active release.
 
     Args:
@@ -298,9 +311,9 @@ def enter(environment: Environment, node: str = "", *, mount: str = "", applicat
         application: An application name; empty for the default application.
     """
     with Nodes(environment) as nodes:
-        chosen = environment.node(node) if node else first(nodes)
+        chosen = environment.node(node) if node else first_reachable_node(nodes)
         try:
-            description = nodes.agent(chosen, *_agent(application)[1:], "describe")
+            description = nodes.agent(chosen, *_agent_argv(application)[1:], "describe")
         except RemoteError as error:
             if NO_RELEASE not in error.message:
                 raise
@@ -309,29 +322,29 @@ def enter(environment: Environment, node: str = "", *, mount: str = "", applicat
     client = ApplicationClient(
         environment, chosen, description["instance"], mounts, description["relationships"], application
     )
-    if mount and not node and len(environment.machines) > 1 and mounts.get(_within(mount)) is False:
+    if mount and not node and len(environment.machines) > 1 and mounts.get(_relative_mount_path(mount)) is False:
         names = ", ".join(item.name for item in environment.machines)
         raise InputError(f"the mount {mount} is local to each node: select one with --node ({names})")
     return client
 
 
-def _unpacking(folder: str) -> list[str]:
-    return ["/usr/bin/python3", "-I", "-c", inspect.getsource(unpack), folder]
+def _unpack_argv(directory: str) -> list[str]:
+    return ["/usr/bin/python3", "-I", "-c", inspect.getsource(unpack), directory]
 
 
-def _within(name: str) -> str:
+def _relative_mount_path(name: str) -> str:
     """Make a mount path relative to the application root: ``/app/app/etc`` becomes ``app/etc``."""
     return posixpath.normpath(name.strip()).removeprefix(f"{HOME}/").strip("/")
 
 
-def login(environment: Environment, node: str, words: Sequence[str], *, terminal: bool) -> NodeCommand:
+def login_command(environment: Environment, node: str, argv: Sequence[str], *, terminal: bool) -> NodeCommand:
     """Build the command that logs in to a node's machine; to the first reachable node if ``node`` is empty."""
     with Nodes(environment) as nodes:
-        chosen = environment.node(node) if node else first(nodes)
-    return node_command(chosen, words, terminal=terminal)
+        chosen = environment.node(node) if node else first_reachable_node(nodes)
+    return node_command(chosen, argv, terminal=terminal)
 
 
-def first(nodes: Nodes) -> Node:
+def first_reachable_node(nodes: Nodes) -> Node:
     """Return the first reachable service node, or raise a RemoteError."""
     environment = nodes.environment
     results = nodes.run_on(environment.nodes, ["true"], timeout=15)

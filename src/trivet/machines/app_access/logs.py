@@ -7,7 +7,7 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 from trivet.errors import InputError, RemoteError
-from trivet.machines.app_access.application import AGENT, Tell
+from trivet.machines.app_access.application import AGENT, NodeLineCallback
 from trivet.machines.app_access.streams import ErrorOutput
 from trivet.machines.remote import Nodes, node_command
 from trivet.model import Environment, Node
@@ -16,14 +16,16 @@ from trivet.model import Environment, Node
 def log_names(environment: Environment) -> tuple[str, ...]:
     """Return the names of the logs available on any reachable node."""
     with Nodes(environment) as nodes:
-        results = nodes.at_once(lambda node: nodes.asked(node, ("logs",)), environment.machines)
-        responses = [nodes.answer(result, ("logs",)) for result in results if result.reached]
+        results = nodes.in_parallel(lambda node: nodes.run_agent(node, ("logs",)), environment.machines)
+        responses = [nodes.parse_response(result, ("logs",)) for result in results if result.reached]
     if not responses:
         raise RemoteError(f"no node of {environment.name} is reachable", f"trivet status {environment.label}")
     return tuple(dict.fromkeys(name for result in responses for name in result["logs"]))
 
 
-def read_log(environment: Environment, name: str, node: str, lines: int, *, follow: bool, say: Tell) -> dict[str, str]:
+def read_log(
+    environment: Environment, name: str, node: str, lines: int, *, follow: bool, on_line: NodeLineCallback
+) -> dict[str, str]:
     """Read a log from one node, or from all nodes if ``node`` is empty.
 
     Args:
@@ -40,12 +42,12 @@ def read_log(environment: Environment, name: str, node: str, lines: int, *, foll
     targets = (environment.node(node),) if node else environment.machines
     argv = [AGENT, "logs", name, "--lines", str(lines), *(["--follow"] if follow else [])]
 
-    def read(one: Node) -> str:
-        command = node_command(one, argv, terminal=False).read
+    def read(target: Node) -> str:
+        command = node_command(target, argv, terminal=False).read
         with ErrorOutput() as stderr, command.running(stdout=subprocess.PIPE, stderr=stderr.stream) as process:
             assert process.stdout is not None
             for line in process.stdout:
-                say(one.name, line.decode(errors="replace").rstrip("\n"))
+                on_line(target.name, line.decode(errors="replace").rstrip("\n"))
             return stderr.problem(process.wait())
 
     with ThreadPoolExecutor(max_workers=len(targets)) as pool:

@@ -12,10 +12,10 @@ from typing import IO, Protocol
 
 from trivet.errors import RemoteError
 from trivet.machines.remote import NodeCommand
-from trivet.node.health.external import silent_end
+from trivet.node.health.external import describe_exit
 
 BLOCK_BYTES = 1024 * 1024
-TAR_GIVES_UP = ("tar: Error is not recoverable", "tar: Exiting with failure status")
+TAR_EXIT_MESSAGES = ("tar: Error is not recoverable", "tar: Exiting with failure status")
 
 
 class Sink(Protocol):
@@ -26,7 +26,7 @@ class Sink(Protocol):
 
 
 @contextmanager
-def output_of(command: NodeCommand, what: str, ended_well: Sequence[int] = (0,)) -> Iterator[IO[bytes]]:
+def stream_output(command: NodeCommand, description: str, success_codes: Sequence[int] = (0,)) -> Iterator[IO[bytes]]:
     """Run a command and yield its stdout. Raise a RemoteError unless its exit code is in ``success_codes``."""
     with ErrorOutput() as stderr:
         with command.read.running(stdout=subprocess.PIPE, stderr=stderr.stream) as process:
@@ -37,13 +37,13 @@ def output_of(command: NodeCommand, what: str, ended_well: Sequence[int] = (0,))
             except RemoteError as error:
                 # The consumer may have failed only because the output was truncated. Prefer the command's own error.
                 process.stdout.close()
-                if process.wait() in ended_well:
+                if process.wait() in success_codes:
                     raise
-                raise RemoteError(f"{what}: {stderr.problem(process.returncode)}") from error
-        stderr.need(process.returncode, what, ended_well)
+                raise RemoteError(f"{description}: {stderr.problem(process.returncode)}") from error
+        stderr.raise_on_failure(process.returncode, description, success_codes)
 
 
-def unpacked(stream: IO[bytes], target: Path, tell: Callable[[str], None]) -> int:
+def extract_archive(stream: IO[bytes], target: Path, on_file: Callable[[str], None]) -> int:
     """Extract an archive with GNU tar, which prevents path traversal. Return the number of files.
 
     The extraction filters of :mod:`tarfile` need Python 3.11.4, which is newer than that of Debian 12.
@@ -58,12 +58,12 @@ def unpacked(stream: IO[bytes], target: Path, tell: Callable[[str], None]) -> in
             for line in process.stdout:
                 if not line.endswith("/\n"):
                     file_count += 1
-                    tell(line.rstrip("\n").removeprefix("./"))
-        stderr.need(process.returncode, str(target))
+                    on_file(line.rstrip("\n").removeprefix("./"))
+        stderr.raise_on_failure(process.returncode, str(target))
     return file_count
 
 
-def fed(command: NodeCommand, blocks: Iterable[bytes], what: str) -> None:
+def run_with_input(command: NodeCommand, blocks: Iterable[bytes], description: str) -> None:
     """Run a command with ``blocks`` on stdin. Raise a RemoteError if it fails."""
     with ErrorOutput() as stderr:
         # Keep Ctrl-C from the command: this process may need to finish first. The command exits at end of input.
@@ -77,15 +77,15 @@ def fed(command: NodeCommand, blocks: Iterable[bytes], what: str) -> None:
                     process.stdin.write(block)
             with suppress(BrokenPipeError):
                 process.stdin.close()
-        stderr.need(process.returncode, what)
+        stderr.raise_on_failure(process.returncode, description)
 
 
-def copy(source: IO[bytes], target: Sink, tell: Callable[[int], None]) -> None:
+def copy_stream(source: IO[bytes], target: Sink, on_progress: Callable[[int], None]) -> None:
     total = 0
     while block := source.read(BLOCK_BYTES):
         target.write(block)
         total += len(block)
-        tell(total)
+        on_progress(total)
 
 
 class ErrorOutput:
@@ -107,10 +107,10 @@ class ErrorOutput:
         # MariaDB quotes the failed statement over several lines.
         lines = [line for line in lines if line.startswith("ERROR ")] or lines
         # tar's final line does not give the cause.
-        lines = [line for line in lines if not line.startswith(TAR_GIVES_UP)] or lines
-        return lines[-1] if lines else silent_end(code)
+        lines = [line for line in lines if not line.startswith(TAR_EXIT_MESSAGES)] or lines
+        return lines[-1] if lines else describe_exit(code)
 
-    def need(self, code: int, what: str, ended_well: Sequence[int] = (0,)) -> None:
+    def raise_on_failure(self, code: int, description: str, success_codes: Sequence[int] = (0,)) -> None:
         """Raise a RemoteError unless ``code`` is in ``success_codes``."""
-        if code not in ended_well:
-            raise RemoteError(f"{what}: {self.problem(code)}")
+        if code not in success_codes:
+            raise RemoteError(f"{description}: {self.problem(code)}")

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import IO
 
 
-def unpack(stream: IO[bytes], folder: Path) -> None:
+def unpack(stream: IO[bytes], directory: Path) -> None:
     """Extract directories, files and links.
 
     Raises:
@@ -22,27 +22,27 @@ def unpack(stream: IO[bytes], folder: Path) -> None:
         tarfile.TarError: The stream is truncated, or a path points outside the directory.
     """
     # Never create a missing mount: its files would exist on this node only.
-    folder.stat()
+    directory.stat()
     with tarfile.open(fileobj=stream, mode="r|") as archive:
         for member in archive:
-            path = _below(folder, member.name)
+            path = _safe_path(directory, member.name)
             if member.isdir():
                 path.mkdir(mode=member.mode & 0o777 | 0o700, parents=True, exist_ok=True)
             elif member.isfile() or member.issym() or member.islnk():
                 path.parent.mkdir(parents=True, exist_ok=True)
                 staged = path.with_name(f".trivet-upload-{os.getpid()}")
                 try:
-                    _write(archive, member, staged, folder)
+                    _write(archive, member, staged, directory)
                     staged.replace(path)
                 finally:
                     staged.unlink(missing_ok=True)
 
 
-def _write(archive: tarfile.TarFile, member: tarfile.TarInfo, path: Path, folder: Path) -> None:
+def _write(archive: tarfile.TarFile, member: tarfile.TarInfo, path: Path, directory: Path) -> None:
     if member.issym():
         path.symlink_to(member.linkname)
     elif member.islnk():
-        path.hardlink_to(_below(folder, member.linkname))
+        path.hardlink_to(_safe_path(directory, member.linkname))
     else:
         source = archive.extractfile(member)
         assert source is not None
@@ -51,10 +51,10 @@ def _write(archive: tarfile.TarFile, member: tarfile.TarInfo, path: Path, folder
         os.utime(path, (member.mtime, member.mtime))
 
 
-def _below(folder: Path, name: str) -> Path:
+def _safe_path(directory: Path, name: str) -> Path:
     if name.startswith("/") or ".." in name.split("/"):
-        raise tarfile.TarError(f"{name} is outside {folder}")
-    return folder / name
+        raise tarfile.TarError(f"{name} is outside {directory}")
+    return directory / name
 
 
 if __name__ == "__main__":

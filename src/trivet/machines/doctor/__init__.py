@@ -3,8 +3,16 @@
 
 from __future__ import annotations
 
-from trivet.machines.doctor.examine import Examination, examine, look_at, refuse
+from trivet.machines.doctor.examine import Examination, collect_facts, examine, raise_on_blocking_problems
 from trivet.machines.doctor.facts import Machine
-from trivet.machines.doctor.rules import Problem, packages
+from trivet.machines.doctor.rules import Problem, check_packages
 
-__all__ = ["Examination", "Machine", "Problem", "examine", "look_at", "packages", "refuse"]
+__all__ = [
+    "Examination",
+    "Machine",
+    "Problem",
+    "check_packages",
+    "collect_facts",
+    "examine",
+    "raise_on_blocking_problems",
+]

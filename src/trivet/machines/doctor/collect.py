@@ -20,7 +20,7 @@ from typing import Any
 
 OTHER_FIREWALLS = ("ufw", "firewalld", "netfilter-persistent", "docker")
 PROXY = re.compile(r"^\s*(?:export\s+)?(\w*_proxy)\s*=\s*[\"']?([^\"'\s]+)", re.IGNORECASE | re.MULTILINE)
-ONLY_RELEASES = (
+APT_RELEASE_ONLY_OPTIONS = (
     *("Acquire::Languages=none", "Acquire::Retries=1", "Acquire::http::Timeout=10", "Acquire::https::Timeout=10"),
     "Acquire::IndexTargets::deb::Packages::DefaultEnabled=false",
     "Acquire::IndexTargets::deb-src::Sources::DefaultEnabled=false",
@@ -36,7 +36,7 @@ SMTPS_PORT = 465
 """On this port the TLS handshake precedes the SMTP greeting."""
 
 
-def said(*words: str, seconds: int = COMMAND_SECONDS) -> tuple[int, str]:
+def run_command(*words: str, seconds: int = COMMAND_SECONDS) -> tuple[int, str]:
     """Return a command's exit code and output. The code is 127 if it is not installed, and 124 on timeout."""
     try:
         completed = subprocess.run(
@@ -55,33 +55,33 @@ def said(*words: str, seconds: int = COMMAND_SECONDS) -> tuple[int, str]:
     return completed.returncode, completed.stdout.decode(errors="replace").strip()
 
 
-def system() -> dict[str, Any]:
+def system_facts() -> dict[str, Any]:
     """Return the distribution, the memory size, and whether the machine runs systemd and is a container."""
     release = dict(re.findall(r'(?m)^(\w+)="?([^"\n]*)', Path("/etc/os-release").read_text(encoding="utf-8")))
     return {
         "system": f"{release.get('ID', '')} {release.get('VERSION_ID', '')}".strip(),
         "systemd": Path("/run/systemd/system").is_dir(),
-        "container": said("systemd-detect-virt", "--quiet", "--container")[0] == 0,
+        "container": run_command("systemd-detect-virt", "--quiet", "--container")[0] == 0,
         "memory_mib": int(re.findall(r"(?m)^MemTotal:\s*(\d+)", Path("/proc/meminfo").read_text())[0]) // 1024,
     }
 
 
-def network() -> dict[str, Any]:
+def network_facts() -> dict[str, Any]:
     """Return the addresses (CIDR) by interface, and the interface of the default route."""
     addresses: dict[str, list[str]] = {}
-    for line in said("ip", "-oneline", "address", "show")[1].splitlines():
+    for line in run_command("ip", "-oneline", "address", "show")[1].splitlines():
         fields = line.split()
         addresses.setdefault(fields[1], []).append(fields[3])
-    route = re.search(r" dev (\S+)", said("ip", "-4", "route", "show", "default")[1])
+    route = re.search(r" dev (\S+)", run_command("ip", "-4", "route", "show", "default")[1])
     return {"addresses": addresses, "default_interface": route.group(1) if route else None}
 
 
-def answering(addresses: list[str]) -> list[str]:
+def responding_addresses(addresses: list[str]) -> list[str]:
     """Return the addresses that respond to ping."""
-    return [address for address in addresses if said("ping", "-c", "1", "-W", "1", address)[0] == 0]
+    return [address for address in addresses if run_command("ping", "-c", "1", "-W", "1", address)[0] == 0]
 
 
-def relay_trouble(host: str, port: int) -> str:
+def check_relay(host: str, port: int) -> str:
     """Return why the mail relay is unusable from this machine, or "" if it sends an SMTP greeting."""
     try:
         with socket.create_connection((host, port), RELAY_SECONDS) as connection:
@@ -91,7 +91,7 @@ def relay_trouble(host: str, port: int) -> str:
     return "" if greeting.startswith(b"220") else f"unexpected greeting {greeting.decode(errors='replace').strip()!r}"
 
 
-def storage(brick: str) -> dict[str, Any]:
+def storage_facts(brick: str) -> dict[str, Any]:
     """Return disk usage, whether /tmp is noexec, and whether the GlusterFS brick is on a separate file system."""
     path = Path(brick)
     while not path.exists():
@@ -110,13 +110,15 @@ def storage(brick: str) -> dict[str, Any]:
     }
 
 
-def packages(fetch: bool) -> dict[str, Any]:
+def package_facts(fetch: bool) -> dict[str, Any]:
     """Return held and half-installed packages, and apt errors.
 
     Args:
         fetch: Also check apt and its repositories, which takes seconds. Downloads go to a temporary directory.
     """
-    dpkg_output = said("dpkg-query", "--show", "--showformat", "${db:Status-Want} ${db:Status-Status} ${Package}\\n")[1]
+    dpkg_output = run_command(
+        "dpkg-query", "--show", "--showformat", "${db:Status-Want} ${db:Status-Status} ${Package}\\n"
+    )[1]
     states = [line.split() for line in dpkg_output.splitlines()]
     facts: dict[str, Any] = {
         "held": [name for want, _status, name in states if want == "hold"],
@@ -126,21 +128,21 @@ def packages(fetch: bool) -> dict[str, Any]:
     }
     if not fetch:
         return facts
-    code, output = said("apt-get", "check", seconds=FETCH_SECONDS)
+    code, output = run_command("apt-get", "check", seconds=FETCH_SECONDS)
     if code != 0 and "Could not get lock" not in output:
-        facts["apt_check"] = errors_of(output)
+        facts["apt_check"] = first_apt_error(output)
     with tempfile.TemporaryDirectory() as directory:
         # apt downloads as an unprivileged user.
         Path(directory).chmod(0o755)
         Path(directory, "partial").mkdir()
-        options = (f"Dir::State::Lists={directory}", *ONLY_RELEASES)
+        options = (f"Dir::State::Lists={directory}", *APT_RELEASE_ONLY_OPTIONS)
         arguments = [word for option in options for word in ("-o", option)]
-        code, output = said("apt-get", "--error-on=any", *arguments, "update", seconds=FETCH_SECONDS)
-        facts["repositories"] = errors_of(output) if code != 0 else ""
+        code, output = run_command("apt-get", "--error-on=any", *arguments, "update", seconds=FETCH_SECONDS)
+        facts["repositories"] = first_apt_error(output) if code != 0 else ""
     return facts
 
 
-def errors_of(output: str) -> str:
+def first_apt_error(output: str) -> str:
     """Return the first error line of apt's output, or else its last line."""
     lines = [line for line in output.splitlines() if line.strip()]
     return next((line for line in lines if line.startswith(("E:", "Err:"))), lines[-1] if lines else "no output")
@@ -149,7 +151,7 @@ def errors_of(output: str) -> str:
 def listeners() -> list[dict[str, Any]]:
     """Return the listening TCP ports, each with its process and systemd unit."""
     sockets = []
-    for line in said("ss", "-Hltnp")[1].splitlines():
+    for line in run_command("ss", "-Hltnp")[1].splitlines():
         port = line.split()[3].rpartition(":")[2]
         process = re.search(r'\(\("([^"]+)",pid=(\d+)', line)
         name, unit = (process.group(1), unit_of(process.group(2))) if process else ("an unknown process", "")
@@ -167,7 +169,7 @@ def unit_of(pid: str) -> str:
     return match.group(1) if match else ""
 
 
-def old_code() -> dict[str, Any]:
+def pending_update_facts() -> dict[str, Any]:
     """Return the running kernel, the newest installed kernel, and the services that still use replaced libraries."""
     running = os.uname().release
     # Compare kernels of the same flavour only: both a cloud and a generic kernel may be installed.
@@ -194,7 +196,7 @@ def old_code() -> dict[str, Any]:
     }
 
 
-def settings(node_file: str) -> dict[str, Any]:
+def configuration_facts(node_file: str) -> dict[str, Any]:
     """Return system-wide proxies, other firewalls, and SSH, clock and cloud-init settings.
 
     Args:
@@ -204,16 +206,16 @@ def settings(node_file: str) -> dict[str, Any]:
         environment = Path("/etc/environment").read_text(encoding="utf-8", errors="replace")
     except OSError:
         environment = ""
-    ssh = dict(re.findall(r"(?m)^(\S+) (.*)$", said("/usr/sbin/sshd", "-T")[1]))
-    active = [name for name in OTHER_FIREWALLS if said("systemctl", "is-active", "--quiet", name)[0] == 0]
+    ssh = dict(re.findall(r"(?m)^(\S+) (.*)$", run_command("/usr/sbin/sshd", "-T")[1]))
+    active = [name for name in OTHER_FIREWALLS if run_command("systemctl", "is-active", "--quiet", name)[0] == 0]
     # The ufw unit is active even if the firewall was never enabled.
-    if "ufw" in active and "Status: active" not in said("ufw", "status")[1]:
+    if "ufw" in active and "Status: active" not in run_command("ufw", "status")[1]:
         active.remove("ufw")
     return {
         "proxies": dict(PROXY.findall(environment)),
         "firewalls": active,
         "tcp_forwarding": ssh.get("allowtcpforwarding", "yes"),
-        "clock_is_kept": said("timedatectl", "show", "--property=NTPSynchronized", "--value")[1] == "yes",
+        "clock_is_kept": run_command("timedatectl", "show", "--property=NTPSynchronized", "--value")[1] == "yes",
         "client": client_address(),
         "is_set_up": Path(node_file).exists(),
         "cloud_init_resets_hosts": HOSTS_TEMPLATE.is_file() and b"trivet.commerce" not in HOSTS_TEMPLATE.read_bytes(),
@@ -248,10 +250,16 @@ def main(
         fetch: See :func:`package_facts`.
         relay: Host and port of the shop's mail relay.
     """
-    facts = {"at": time.time(), **system(), **network(), **storage(brick), **settings(node_file)}
-    facts["answering"] = answering(free_addresses) if not facts["is_set_up"] else []
-    facts["relay"] = relay_trouble(*relay) if relay else ""
-    print(json.dumps({**facts, **packages(fetch), **old_code(), "listeners": listeners()}))
+    facts = {
+        "at": time.time(),
+        **system_facts(),
+        **network_facts(),
+        **storage_facts(brick),
+        **configuration_facts(node_file),
+    }
+    facts["answering"] = responding_addresses(free_addresses) if not facts["is_set_up"] else []
+    facts["relay"] = check_relay(*relay) if relay else ""
+    print(json.dumps({**facts, **package_facts(fetch), **pending_update_facts(), "listeners": listeners()}))
 
 
 if __name__ == "__main__":

@@ -12,18 +12,18 @@ from typing import Any
 
 from trivet.errors import InputError
 from trivet.machines.doctor.facts import Machine
-from trivet.machines.doctor.gateway import Fit, try_gateway
-from trivet.machines.doctor.rules import RULES, Problem, Rule, Site, problems_of
+from trivet.machines.doctor.gateway import GatewayRecommendation, recommend_gateway_mode
+from trivet.machines.doctor.rules import RULES, Problem, Rule, Site, find_problems
 from trivet.machines.remote import Nodes
 from trivet.model.environment import Node
-from trivet.node.health.external import silent_end
+from trivet.node.health.external import describe_exit
 from trivet.node.specs.files import BRICK
 from trivet.node.specs.host import NODE_FILE
-from trivet.release.runtime.mail import relay_of
+from trivet.release.runtime.mail import relay_address
 
-LOOK = Path(__file__).with_name("collect.py")
-LOOK_SECONDS = 120.0
-SHOWN = 5
+COLLECT_SCRIPT = Path(__file__).with_name("collect.py")
+COLLECT_TIMEOUT_SECONDS = 120.0
+MAX_LISTED_PROBLEMS = 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,7 +36,7 @@ class Examination:
 
     environment: str
     problems: tuple[Problem, ...]
-    gateway: Fit | None = None
+    gateway: GatewayRecommendation | None = None
 
     @property
     def stops(self) -> tuple[Problem, ...]:
@@ -59,7 +59,7 @@ def examine(nodes: Nodes, *, fetch: bool = True, rules: Sequence[Rule] = RULES, 
         gateway: Also test which gateway mode works. This may assign a free address to a node for two seconds.
     """
     environment = nodes.environment
-    results = nodes.at_once(lambda node: look_at(nodes, node, fetch=fetch), environment.machines)
+    results = nodes.in_parallel(lambda node: collect_facts(nodes, node, fetch=fetch), environment.machines)
     results_by_node = dict(zip([node.name for node in environment.machines], results, strict=True))
     site = Site(
         environment,
@@ -67,16 +67,16 @@ def examine(nodes: Nodes, *, fetch: bool = True, rules: Sequence[Rule] = RULES, 
         silent={name: result for name, result in results_by_node.items() if isinstance(result, str)},
     )
     if not gateway:
-        return Examination(environment.name, tuple(problems_of(site, rules)))
-    recommendation = try_gateway(nodes, site)
+        return Examination(environment.name, tuple(find_problems(site, rules)))
+    recommendation = recommend_gateway_mode(nodes, site)
     return Examination(
         environment.name,
-        tuple(problems_of(site, (*rules, lambda _site: iter(recommendation.problems)))),
+        tuple(find_problems(site, (*rules, lambda _site: iter(recommendation.problems)))),
         recommendation,
     )
 
 
-def look_at(nodes: Nodes, node: Node, *, fetch: bool = False) -> Machine | str:
+def collect_facts(nodes: Nodes, node: Node, *, fetch: bool = False) -> Machine | str:
     """Return a machine's facts, or an error message if they cannot be collected.
 
     Args:
@@ -87,24 +87,28 @@ def look_at(nodes: Nodes, node: Node, *, fetch: bool = False) -> Machine | str:
         "brick": str(nodes.environment.terms[BRICK]),
         "node_file": str(NODE_FILE.default),
         "fetch": fetch,
-        "relay": relay_of(nodes.environment.variables),
+        "relay": relay_address(nodes.environment.variables),
     }
     argv = ["python3", "-I", "-S", "-", json.dumps(arguments)]
     requested_at = time.time()
-    result = nodes.send(node, argv, LOOK.read_text(encoding="utf-8"), LOOK_SECONDS)
+    result = nodes.send(node, argv, COLLECT_SCRIPT.read_text(encoding="utf-8"), COLLECT_TIMEOUT_SECONDS)
     if result.code != 0:
-        return (result.error or result.output or silent_end(result.code)).strip()
+        return (result.error or result.output or describe_exit(result.code)).strip()
     return Machine.of(json.loads(result.output), requested_at, time.time())
 
 
-def refuse(found: Examination, label: str) -> None:
+def raise_on_blocking_problems(examination: Examination, label: str) -> None:
     """Raise an InputError that lists the first blocking problems, if there are any.
 
     Args:
         label: The environment's name on the command line.
     """
-    if not found.stops:
+    if not examination.stops:
         return
-    messages = [f"{problem.node}: {problem.reason}" if problem.node else problem.reason for problem in found.stops]
-    more = f"; and {len(messages) - SHOWN} more" if len(messages) > SHOWN else ""
-    raise InputError(f"{'; '.join(messages[:SHOWN])}{more}; nothing was changed", f"trivet doctor {label}")
+    messages = [
+        f"{problem.node}: {problem.reason}" if problem.node else problem.reason for problem in examination.stops
+    ]
+    more = f"; and {len(messages) - MAX_LISTED_PROBLEMS} more" if len(messages) > MAX_LISTED_PROBLEMS else ""
+    raise InputError(
+        f"{'; '.join(messages[:MAX_LISTED_PROBLEMS])}{more}; nothing was changed", f"trivet doctor {label}"
+    )

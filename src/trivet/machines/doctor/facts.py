@@ -75,24 +75,24 @@ class Machine:
     cloud_init_resets_hosts: bool = False
 
     @classmethod
-    def of(cls, said: Mapping[str, Any], asked_at: float, answered_at: float) -> Machine:
+    def of(cls, facts: Mapping[str, Any], requested_at: float, received_at: float) -> Machine:
         """Parse the collector's output. Both timestamps are in epoch seconds, by the controller's clock."""
         known = {item.name for item in fields(cls)}
         values: dict[str, Any] = {
-            name: tuple(value) if isinstance(value, list) else value for name, value in said.items()
+            name: tuple(value) if isinstance(value, list) else value for name, value in facts.items()
         }
         # The machine read its clock between request and response, so only an offset beyond that interval is certain.
-        ahead = said["at"] - min(max(said["at"], asked_at), answered_at)
+        ahead = facts["at"] - min(max(facts["at"], requested_at), received_at)
         return cls(
             **{name: value for name, value in values.items() if name in known - {"addresses", "rooms", "listeners"}},
             clock_ahead_seconds=ahead,
-            addresses={name: tuple(cidrs) for name, cidrs in said["addresses"].items()},
-            rooms={directory: DiskSpace(**space) for directory, space in said["rooms"].items()},
-            listeners=tuple(Listener(**item) for item in said["listeners"]),
+            addresses={name: tuple(cidrs) for name, cidrs in facts["addresses"].items()},
+            rooms={directory: DiskSpace(**space) for directory, space in facts["rooms"].items()},
+            listeners=tuple(Listener(**item) for item in facts["listeners"]),
         )
 
     @property
-    def waits_for_reboot(self) -> bool:
+    def needs_reboot(self) -> bool:
         """Whether a package requested a reboot, or a kernel newer than the running one is installed.
 
         The kernel check is needed because a plain Debian never creates /run/reboot-required.

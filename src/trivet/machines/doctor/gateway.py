@@ -16,18 +16,18 @@ from pathlib import Path
 from typing import Any
 
 from trivet.machines.doctor import address_test
-from trivet.machines.doctor.rules import Problem, Site, to_balancer
+from trivet.machines.doctor.rules import Problem, Site, balancer_advice
 from trivet.machines.remote import Nodes
 from trivet.model import Node
 from trivet.node.specs.gateway import ARP, BALANCER, HTTP_PORT
 
 PORT = HTTP_PORT.default
-PART_SECONDS = 30.0
+SCRIPT_TIMEOUT_SECONDS = 30.0
 CONNECT_SECONDS = 3.0
 
 
 @dataclass(frozen=True, slots=True)
-class Fit:
+class GatewayRecommendation:
     """The result of the gateway test.
 
     Attributes:
@@ -40,44 +40,44 @@ class Fit:
     problems: tuple[Problem, ...] = ()
 
 
-def try_gateway(nodes: Nodes, site: Site) -> Fit:
+def recommend_gateway_mode(nodes: Nodes, site: Site) -> GatewayRecommendation:
     """Assign a free gateway address to a node for two seconds, and connect from another node and from this machine.
 
     After a converge the addresses are in use, so they are only checked for reachability.
     """
     environment = site.environment
     if any(node.name not in site.machines for node in environment.nodes):
-        return Fit(None, "some nodes are unreachable")
+        return GatewayRecommendation(None, "some nodes are unreachable")
     if any(machine.is_set_up for machine in site.machines.values()):
-        return _of_set_up(site)
+        return _check_converged(site)
     if environment.balancer:
-        return Fit(BALANCER, "behind a balancer no address has to move")
+        return GatewayRecommendation(BALANCER, "behind a balancer no address has to move")
     # Avoid the address's home node: the provider may have routed the address to that node permanently.
     holder, address = environment.nodes[1 % len(environment.nodes)], environment.gateways[0]
     interface = site.machines[holder.name].interface_of(holder.address)
     if interface is None or ipaddress.ip_address(address) not in interface[1]:
-        return Fit(None, f"{address} is not in the network of {holder.name}")
+        return GatewayRecommendation(None, f"{address} is not in the network of {holder.name}")
     if any(address in machine.answering or machine.interface_of(address) for machine in site.machines.values()):
-        return Fit(None, f"{address} is in use")
+        return GatewayRecommendation(None, f"{address} is in use")
     peer = environment.nodes[-1] if len(environment.nodes) > 1 else None
     token = secrets.token_hex(8)
     arguments = {"address": address, "own": holder.address, "port": PORT, "word": token}
     with ThreadPoolExecutor(2) as pool:
-        assignment = pool.submit(_part, nodes, holder, "lend", {**arguments, "interface": interface[0]})
-        peer_check = pool.submit(_part, nodes, peer, "ask", arguments) if peer else None
-        local_result = address_test.ask(address, holder.address, PORT, token, assignment.done)["answer"]
+        assignment = pool.submit(_run_script, nodes, holder, "lend", {**arguments, "interface": interface[0]})
+        peer_check = pool.submit(_run_script, nodes, peer, "ask", arguments) if peer else None
+        local_result = address_test.check_address(address, holder.address, PORT, token, assignment.done)["answer"]
         peer_result = peer_check.result().get("answer", address_test.UNKNOWN) if peer_check else address_test.UNKNOWN
     if used := assignment.result().get("used"):
         reason = f"the gateway address {address} is in use, or the provider's router responds for it: {used}"
-        command = f"set trivet_gateway_addresses to free addresses; {to_balancer(environment)}"
-        return Fit(None, f"{address} is in use", (Problem(None, reason, command),))
+        command = f"set trivet_gateway_addresses to free addresses; {balancer_advice(environment)}"
+        return GatewayRecommendation(None, f"{address} is in use", (Problem(None, reason, command),))
     if failed := assignment.result().get("failed"):
-        return Fit(None, f"cannot assign {address} to {holder.name}: {failed}")
+        return GatewayRecommendation(None, f"cannot assign {address} to {holder.name}: {failed}")
     results = {peer.name: peer_result} if peer else {}
-    return judged(site, f"{address} on {holder.name}", {**results, "this machine": local_result})
+    return evaluate_results(site, f"{address} on {holder.name}", {**results, "this machine": local_result})
 
 
-def judged(site: Site, what: str, answers: dict[str, str]) -> Fit:
+def evaluate_results(site: Site, target: str, results: dict[str, str]) -> GatewayRecommendation:
     """Derive the gateway mode from the clients' connection results.
 
     Args:
@@ -85,45 +85,47 @@ def judged(site: Site, what: str, answers: dict[str, str]) -> Fit:
         results: The result of each client.
     """
     succeeded, failed = (
-        " and ".join(client for client, result in answers.items() if result == wanted)
-        for wanted in (address_test.HEARD, address_test.UNHEARD)
+        " and ".join(client for client, result in results.items() if result == wanted)
+        for wanted in (address_test.REACHABLE, address_test.UNREACHABLE)
     )
     if not succeeded and not failed:
-        return Fit(None, f"port {PORT} of the test node is unreachable: a firewall may block it")
+        return GatewayRecommendation(None, f"port {PORT} of the test node is unreachable: a firewall may block it")
     if not failed:
-        return Fit(ARP, f"{what} is reachable from {succeeded}")
-    reason = f"{what} is unreachable from {failed}, although the node's own address is reachable"
-    command = to_balancer(site.environment)
+        return GatewayRecommendation(ARP, f"{target} is reachable from {succeeded}")
+    reason = f"{target} is unreachable from {failed}, although the node's own address is reachable"
+    command = balancer_advice(site.environment)
     if not succeeded:
-        return Fit(BALANCER, reason, (Problem(None, f"gateway addresses cannot move here: {reason}", command),))
+        return GatewayRecommendation(
+            BALANCER, reason, (Problem(None, f"gateway addresses cannot move here: {reason}", command),)
+        )
     # Customers may use a different route than either client.
     warning = Problem(None, f"customers may not reach the gateway addresses: {reason}", command, stops=False)
-    return Fit(None, f"{what} is reachable from {succeeded}, but not from {failed}", (warning,))
+    return GatewayRecommendation(None, f"{target} is reachable from {succeeded}, but not from {failed}", (warning,))
 
 
-def _part(nodes: Nodes, node: Node, part: str, asked: dict[str, Any]) -> dict[str, str]:
-    argv = ["python3", "-I", "-S", "-", part, json.dumps(asked)]
-    result = nodes.send(node, argv, Path(address_test.__file__).read_text(encoding="utf-8"), PART_SECONDS)
+def _run_script(nodes: Nodes, node: Node, command: str, arguments: dict[str, Any]) -> dict[str, str]:
+    argv = ["python3", "-I", "-S", "-", command, json.dumps(arguments)]
+    result = nodes.send(node, argv, Path(address_test.__file__).read_text(encoding="utf-8"), SCRIPT_TIMEOUT_SECONDS)
     return dict(json.loads(result.output)) if result.code == 0 else {"failed": result.error or result.reason}
 
 
-def _of_set_up(site: Site) -> Fit:
+def _check_converged(site: Site) -> GatewayRecommendation:
     environment = site.environment
-    unreachable = [address for address in environment.public_addresses if not _connects(address)]
+    unreachable = [address for address in environment.public_addresses if not _is_reachable(address)]
     if not unreachable:
         message = f"reachable from this machine: {', '.join(environment.public_addresses)}"
-        return Fit(BALANCER if environment.balancer else ARP, message)
+        return GatewayRecommendation(BALANCER if environment.balancer else ARP, message)
     reason = f"port {PORT} of {', '.join(unreachable)} is unreachable from this machine"
     if environment.balancer:
         command = "check the load balancer's services: docs/how-to/balancer.md"
-    elif any(_connects(node.address) for node in environment.nodes):
+    elif any(_is_reachable(node.address) for node in environment.nodes):
         command = f"trivet status {environment.label}; if it reports no problem, ARP cannot move addresses here"
     else:
-        return Fit(None, f"{reason}, as are the nodes themselves")
-    return Fit(None, reason, (Problem(None, reason, command, stops=False),))
+        return GatewayRecommendation(None, f"{reason}, as are the nodes themselves")
+    return GatewayRecommendation(None, reason, (Problem(None, reason, command, stops=False),))
 
 
-def _connects(address: str) -> bool:
+def _is_reachable(address: str) -> bool:
     try:
         socket.create_connection((address, PORT), CONNECT_SECONDS).close()
     except OSError:

@@ -9,28 +9,28 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from trivet.machines.doctor.facts import Machine
-from trivet.machines.remote.login import login_by_hand
+from trivet.machines.remote.login import manual_login_command
 from trivet.model.environment import Environment, Node
 from trivet.model.size import SMALLEST_NODE_MIB
 from trivet.node.specs import mesh
-from trivet.node.specs.backup import NO_BACKUPS, NO_BACKUPS_REMEDY
-from trivet.node.specs.contract import Machines
+from trivet.node.specs.backup import NO_BACKUPS, NO_BACKUPS_HINT
 from trivet.node.specs.debian import RELEASES
 from trivet.node.specs.files import BRICK
 from trivet.node.specs.gateway import BALANCER, MODE
 from trivet.node.specs.host import DEBIAN_RELEASE, DEBIAN_VERSION
-from trivet.node.specs.registry import CONTRACTS
+from trivet.node.specs.registry import SPECS
+from trivet.node.specs.service_spec import Machines
 from trivet.release.runtime.mail import RELAY, blocked_port
 
 HOST_NAME = re.compile(r"[A-Za-z0-9](?:[A-Za-z0-9.-]{0,61}[A-Za-z0-9])?")
-DOCUMENTATION = tuple(map(ipaddress.ip_network, ("192.0.2.0/24", "198.51.100.0/24", "203.0.113.0/24")))
+DOCUMENTATION_NETWORKS = tuple(map(ipaddress.ip_network, ("192.0.2.0/24", "198.51.100.0/24", "203.0.113.0/24")))
 """Networks reserved for documentation (RFC 5737)."""
 PRODUCTION, STAGING = "production", "staging"
-CLOCK_SECONDS = 5.0
+MAX_CLOCK_SKEW_SECONDS = 5.0
 """Certificates, package lists and leases need clocks that differ by less than this."""
-SEEN_OF_MEMORY = 0.95
+USABLE_MEMORY_RATIO = 0.95
 """A machine reports less memory than it was given, because the kernel reserves some."""
-FREE_MIB = 4096
+MIN_FREE_MIB = 4096
 """Space for the packages and initial data of all services, with a margin."""
 WATERMARK_PERCENT = 85.0
 """The default ``search_watermark_low``: above it, the search engine allocates no replica shards to a node."""
@@ -64,18 +64,18 @@ class Site:
     machines: Mapping[str, Machine] = field(default_factory=dict)
     silent: Mapping[str, str] = field(default_factory=dict)
 
-    def on(self, node: str, command: str) -> str:
+    def ssh_command(self, node: str, command: str) -> str:
         """Return the command line that runs ``command`` on a node as root."""
         return f"trivet ssh {self.environment.label} {node} --machine -- {command}"
 
-    def seen(self) -> Iterator[tuple[Node, Machine]]:
+    def reachable_machines(self) -> Iterator[tuple[Node, Machine]]:
         """Yield each reachable node with its facts."""
         for node in self.environment.machines:
             if node.name in self.machines:
                 yield node, self.machines[node.name]
 
 
-def problems_of(site: Site, rules: Iterable[Rule]) -> list[Problem]:
+def find_problems(site: Site, rules: Iterable[Rule]) -> list[Problem]:
     """Apply the rules and return their problems, blocking ones first."""
     problems = [problem for rule in rules for problem in rule(site)]
     return sorted(problems, key=lambda problem: not problem.stops)
@@ -84,7 +84,7 @@ def problems_of(site: Site, rules: Iterable[Rule]) -> list[Problem]:
 Rule = Callable[[Site], Iterator[Problem]]
 
 
-def names(site: Site) -> Iterator[Problem]:
+def check_host_names(site: Site) -> Iterator[Problem]:
     """Check that each node name is a valid host name, because it becomes the machine's name."""
     for node in site.environment.machines:
         if not HOST_NAME.fullmatch(node.name):
@@ -92,15 +92,15 @@ def names(site: Site) -> Iterator[Problem]:
             yield Problem(node.name, reason, f"rename it in {site.environment.inventory}")
 
 
-def examples(site: Site) -> Iterator[Problem]:
+def check_example_addresses(site: Site) -> Iterator[Problem]:
     """Detect addresses left over from an example inventory."""
     for node in site.environment.machines:
-        if any(ipaddress.ip_address(node.address) in network for network in DOCUMENTATION):
+        if any(ipaddress.ip_address(node.address) in network for network in DOCUMENTATION_NETWORKS):
             reason = f"{node.address} is an example address, reserved for documentation"
             yield Problem(node.name, reason, f"set the machine's real address in {site.environment.inventory}")
 
 
-def search_package(site: Site) -> Iterator[Problem]:
+def check_search_package(site: Site) -> Iterator[Problem]:
     """Check that the search engine has a package source, because Debian does not ship one."""
     variables = site.environment.variables
     if not (variables.get("search_repository_local_directory") or variables.get("search_repository_key_file")):
@@ -112,13 +112,13 @@ def search_package(site: Site) -> Iterator[Problem]:
         )
 
 
-def logins(site: Site) -> Iterator[Problem]:
+def check_logins(site: Site) -> Iterator[Problem]:
     """Explain why a machine is unreachable, based on the SSH or sudo error."""
     for node in site.environment.machines:
         if (error := site.silent.get(node.name)) is None:
             continue
-        login = f"{login_by_hand(node)} true"
-        for pattern, reason, command in SILENCE:
+        login = f"{manual_login_command(node)} true"
+        for pattern, reason, command in LOGIN_ERRORS:
             if re.search(pattern, error):
                 yield Problem(node.name, reason, command.format(login=login))
                 break
@@ -126,7 +126,7 @@ def logins(site: Site) -> Iterator[Problem]:
             yield Problem(node.name, f"cannot collect facts: {error or 'no response'}", login)
 
 
-SILENCE = (
+LOGIN_ERRORS = (
     ("Host key verification failed", "its SSH host key is unknown", "{login}, and verify the key"),
     ("Permission denied", "it rejects your SSH keys", "{login}; set ansible_user and the key in the inventory"),
     (
@@ -140,21 +140,21 @@ SILENCE = (
 )
 
 
-def system(site: Site) -> Iterator[Problem]:
+def check_system(site: Site) -> Iterator[Problem]:
     """Check the Debian release, systemd and the memory size."""
     wanted = f"debian {site.environment.terms[DEBIAN_VERSION]}"
-    for node, machine in site.seen():
+    for node, machine in site.reachable_machines():
         if machine.system != wanted:
             reason = f"it runs {machine.system}, but the inventory specifies {wanted}"
-            yield Problem(node.name, reason, _to_its_release(site.environment, machine))
+            yield Problem(node.name, reason, _release_mismatch_advice(site.environment, machine))
         if not machine.systemd:
             yield Problem(node.name, "it does not run systemd", "use a machine or a system container")
-        if machine.memory_mib < SMALLEST_NODE_MIB * SEEN_OF_MEMORY and node in site.environment.nodes:
+        if machine.memory_mib < SMALLEST_NODE_MIB * USABLE_MEMORY_RATIO and node in site.environment.nodes:
             reason = f"it has {machine.memory_mib} MiB of memory, but the services need {SMALLEST_NODE_MIB} MiB"
             yield Problem(node.name, reason, "add memory to the machine")
 
 
-def _to_its_release(environment: Environment, machine: Machine) -> str:
+def _release_mismatch_advice(environment: Environment, machine: Machine) -> str:
     """Suggest how to make the machine and the inventory agree on the Debian release."""
     expected = environment.terms[DEBIAN_RELEASE]
     installed = next(
@@ -171,9 +171,9 @@ def _to_its_release(environment: Environment, machine: Machine) -> str:
     return f"trivet node upgrade {environment.label} --release {expected}, or {accept}" if is_behind else accept
 
 
-def addresses(site: Site) -> Iterator[Problem]:
+def check_addresses(site: Site) -> Iterator[Problem]:
     """Check that each node has its address on the interface that announces the gateway addresses."""
-    for node, machine in site.seen():
+    for node, machine in site.reachable_machines():
         match = machine.interface_of(node.address)
         if match is None:
             actual = ", ".join(text for name, texts in machine.addresses.items() if name != "lo" for text in texts)
@@ -191,16 +191,16 @@ def addresses(site: Site) -> Iterator[Problem]:
         if outside and node in site.environment.nodes:
             reason = f"{', '.join(outside)} cannot move to this node, whose network is {network}"
             command = "set trivet_gateway_addresses to free addresses in the nodes' network"
-            yield Problem(node.name, reason, f"{command}; {to_balancer(site.environment)}")
+            yield Problem(node.name, reason, f"{command}; {balancer_advice(site.environment)}")
 
 
-def to_balancer(environment: Environment) -> str:
+def balancer_advice(environment: Environment) -> str:
     """Suggest a load balancer for networks in which gateway addresses do not work."""
     setting = f"{MODE.name}: {BALANCER} in {environment.inventory}"
     return f"if the provider's network cannot move addresses, set {setting}: docs/how-to/balancer.md"
 
 
-def taken_gateways(site: Site) -> Iterator[Problem]:
+def check_gateway_conflicts(site: Site) -> Iterator[Problem]:
     """Check that no other machine uses a gateway address."""
     if any(machine.is_set_up for machine in site.machines.values()):
         return
@@ -209,10 +209,10 @@ def taken_gateways(site: Site) -> Iterator[Problem]:
         yield Problem(None, reason, "set trivet_gateway_addresses to free addresses")
 
 
-def admin_networks(site: Site) -> Iterator[Problem]:
+def check_admin_networks(site: Site) -> Iterator[Problem]:
     """Check that the firewall will still allow the operator's SSH login."""
     inventory = site.environment.inventory
-    for node, machine in site.seen():
+    for node, machine in site.reachable_machines():
         configured = node.variables.get("trivet_admin_networks")
         if "{{" in str(configured):
             continue
@@ -228,32 +228,32 @@ def admin_networks(site: Site) -> Iterator[Problem]:
             yield Problem(node.name, reason, f"add {client} to trivet_admin_networks in {inventory}")
 
 
-def clocks(site: Site) -> Iterator[Problem]:
-    for node, machine in site.seen():
+def check_clocks(site: Site) -> Iterator[Problem]:
+    for node, machine in site.reachable_machines():
         ahead = machine.clock_ahead_seconds
-        if abs(ahead) > CLOCK_SECONDS:
+        if abs(ahead) > MAX_CLOCK_SKEW_SECONDS:
             reason = f"its clock is {abs(ahead):.0f} s {'ahead of' if ahead > 0 else 'behind'} this machine's"
-            yield Problem(node.name, reason, site.on(node.name, "timedatectl"))
+            yield Problem(node.name, reason, site.ssh_command(node.name, "timedatectl"))
 
 
-def room(site: Site) -> Iterator[Problem]:
+def check_disk_space(site: Site) -> Iterator[Problem]:
     """Check the free space for packages and data. After a converge, `trivet status` monitors it."""
-    for node, machine in site.seen():
+    for node, machine in site.reachable_machines():
         var = machine.rooms.get("/var")
         if var is None:
             continue
-        if var.free_mib < FREE_MIB and not machine.is_set_up:
-            reason = f"/var has {var.free_mib} MiB free, but {FREE_MIB} MiB are needed"
-            yield Problem(node.name, reason, site.on(node.name, "df -h"))
+        if var.free_mib < MIN_FREE_MIB and not machine.is_set_up:
+            reason = f"/var has {var.free_mib} MiB free, but {MIN_FREE_MIB} MiB are needed"
+            yield Problem(node.name, reason, site.ssh_command(node.name, "df -h"))
         elif var.used_percent >= WATERMARK_PERCENT:
             reason = f"/var is {var.used_percent:.0f} % full: the search engine allocates no replica shards there"
-            yield Problem(node.name, reason, site.on(node.name, "df -h /var"), stops=not machine.is_set_up)
+            yield Problem(node.name, reason, site.ssh_command(node.name, "df -h /var"), stops=not machine.is_set_up)
 
 
-def brick(site: Site) -> Iterator[Problem]:
+def check_brick(site: Site) -> Iterator[Problem]:
     """Check that the brick is not on the root file system, which GlusterFS refuses by default."""
     allowed = str(site.environment.variables.get("files_brick_on_root_filesystem")).lower() in ("true", "yes")
-    for node, machine in site.seen():
+    for node, machine in site.reachable_machines():
         if node in site.environment.nodes and not machine.brick_is_mounted and not allowed:
             yield Problem(
                 node.name,
@@ -262,31 +262,33 @@ def brick(site: Site) -> Iterator[Problem]:
             )
 
 
-def packages(site: Site) -> Iterator[Problem]:
+def check_packages(site: Site) -> Iterator[Problem]:
     """Check that apt works."""
-    for node, machine in site.seen():
+    for node, machine in site.reachable_machines():
         if machine.half_installed:
             reason = f"packages are half installed: {', '.join(machine.half_installed)}"
-            yield Problem(node.name, reason, site.on(node.name, "dpkg --configure -a"))
+            yield Problem(node.name, reason, site.ssh_command(node.name, "dpkg --configure -a"))
         if machine.apt_check:
-            yield Problem(node.name, f"apt is broken: {machine.apt_check}", site.on(node.name, "apt-get install -f"))
+            yield Problem(
+                node.name, f"apt is broken: {machine.apt_check}", site.ssh_command(node.name, "apt-get install -f")
+            )
         if machine.repositories:
             reason = f"a package repository is unusable: {machine.repositories}"
-            yield Problem(node.name, reason, site.on(node.name, "apt-get update"))
+            yield Problem(node.name, reason, site.ssh_command(node.name, "apt-get update"))
         if machine.held:
             reason = f"held packages will not be upgraded: {', '.join(machine.held)}"
-            command = site.on(node.name, f"apt-mark unhold {' '.join(machine.held)}")
+            command = site.ssh_command(node.name, f"apt-mark unhold {' '.join(machine.held)}")
             yield Problem(node.name, reason, command, stops=False)
 
 
-def ports(site: Site) -> Iterator[Problem]:
+def check_ports(site: Site) -> Iterator[Problem]:
     """Detect other software on the services' ports. Skip converged nodes, where the services themselves use them."""
     terms = site.environment.terms
-    for node, machine in site.seen():
+    for node, machine in site.reachable_machines():
         if machine.is_set_up:
             continue
         service_by_port: dict[int, str] = {}
-        for spec in terms.present(CONTRACTS):
+        for spec in terms.present(SPECS):
             on_all_machines = any(unit.machines is Machines.ALL for unit in spec.units)
             if spec.service != "host" and (on_all_machines or node in site.environment.nodes):
                 service_by_port |= {terms[port]: spec.service for port in terms.ports([spec])}
@@ -296,38 +298,38 @@ def ports(site: Site) -> Iterator[Problem]:
             if listener.port in service_by_port
         }
         for port, owner in sorted(conflicts):
-            command = site.on(
+            command = site.ssh_command(
                 node.name, f"systemctl disable --now {owner}" if owner.endswith(".service") else "ss -ltnp"
             )
             yield Problem(node.name, f"{owner} uses port {port}, which {service_by_port[port]} needs", command)
 
 
-def firewalls(site: Site) -> Iterator[Problem]:
+def check_firewalls(site: Site) -> Iterator[Problem]:
     """Detect other firewalls, which would block traffic between the nodes."""
-    for node, machine in site.seen():
+    for node, machine in site.reachable_machines():
         for name in machine.firewalls:
             reason = f"{name} has its own firewall rules, which block forwarded traffic or traffic between nodes"
-            yield Problem(node.name, reason, site.on(node.name, f"systemctl disable --now {name}"))
+            yield Problem(node.name, reason, site.ssh_command(node.name, f"systemctl disable --now {name}"))
 
 
-def old_code(site: Site) -> Iterator[Problem]:
+def check_pending_updates(site: Site) -> Iterator[Problem]:
     """Detect installed updates that still need a restart."""
     label = site.environment.label
-    for node, machine in site.seen():
+    for node, machine in site.reachable_machines():
         restart = f"trivet node restart {label} --node {node.name}" if machine.is_set_up else None
-        if machine.waits_for_reboot:
+        if machine.needs_reboot:
             reason = f"it runs kernel {machine.kernel}, and {machine.newest_kernel or 'an update'} needs a reboot"
-            command = f"{restart} --reboot" if restart else site.on(node.name, "systemctl reboot")
+            command = f"{restart} --reboot" if restart else site.ssh_command(node.name, "systemctl reboot")
             yield Problem(node.name, reason, command, stops=False)
         if machine.old_libraries_in:
             reason = f"outdated libraries are still in use by {', '.join(machine.old_libraries_in)}"
-            command = restart or site.on(node.name, f"systemctl restart {' '.join(machine.old_libraries_in)}")
+            command = restart or site.ssh_command(node.name, f"systemctl restart {' '.join(machine.old_libraries_in)}")
             yield Problem(node.name, reason, command, stops=False)
 
 
-def surroundings(site: Site) -> Iterator[Problem]:
+def check_system_settings(site: Site) -> Iterator[Problem]:
     """Warn about system settings that do not block a converge, but can cause trouble later."""
-    for node, machine in site.seen():
+    for node, machine in site.reachable_machines():
         if machine.proxies:
             reason = f"/etc/environment sets a proxy for every process: {', '.join(machine.proxies)}"
             yield Problem(node.name, reason, "add the nodes to no_proxy there, for your own programs", stops=False)
@@ -339,10 +341,10 @@ def surroundings(site: Site) -> Iterator[Problem]:
             yield Problem(node.name, reason, f"trivet converge {site.environment.label}", stops=False)
         if machine.tmp_noexec:
             reason = "/tmp is mounted noexec: some packages cannot run their configuration scripts"
-            yield Problem(node.name, reason, site.on(node.name, "mount -o remount,exec /tmp"), stops=False)
+            yield Problem(node.name, reason, site.ssh_command(node.name, "mount -o remount,exec /tmp"), stops=False)
 
 
-def mail(site: Site) -> Iterator[Problem]:
+def check_mail(site: Site) -> Iterator[Problem]:
     """Check that production has a working mail relay, and that staging, which has customers' addresses, has none."""
     environment, docs_page = site.environment, "docs/how-to/mail.md"
     relay = environment.variables.get(RELAY)
@@ -354,7 +356,7 @@ def mail(site: Site) -> Iterator[Problem]:
         yield Problem(
             None, reason, f"remove {RELAY} from its inventory, unless this is intended: {docs_page}", stops=False
         )
-    for node, machine in site.seen():
+    for node, machine in site.reachable_machines():
         if machine.relay:
             reason = f"the mail relay {relay} is not responding, so email is queued on the machine: {machine.relay}"
             blocked = blocked_port(str(environment.variables.get("trivet_provider")), environment.variables)
@@ -362,13 +364,33 @@ def mail(site: Site) -> Iterator[Problem]:
             yield Problem(node.name, reason, f"{advice}: {docs_page}", stops=False)
 
 
-def backups(site: Site) -> Iterator[Problem]:
+def check_backups(site: Site) -> Iterator[Problem]:
     """Warn if production has no backups: replication does not protect against mistakes."""
     if site.environment.lacks_backups:
-        yield Problem(None, NO_BACKUPS, NO_BACKUPS_REMEDY, stops=False)
+        yield Problem(None, NO_BACKUPS, NO_BACKUPS_HINT, stops=False)
 
 
 RULES: tuple[Rule, ...] = (
-    *(names, examples, search_package, logins, system, addresses, taken_gateways, admin_networks, clocks, room, brick),
-    *(packages, ports, firewalls, old_code, surroundings, mail, backups),
+    *(
+        check_host_names,
+        check_example_addresses,
+        check_search_package,
+        check_logins,
+        check_system,
+        check_addresses,
+        check_gateway_conflicts,
+        check_admin_networks,
+        check_clocks,
+        check_disk_space,
+        check_brick,
+    ),
+    *(
+        check_packages,
+        check_ports,
+        check_firewalls,
+        check_pending_updates,
+        check_system_settings,
+        check_mail,
+        check_backups,
+    ),
 )

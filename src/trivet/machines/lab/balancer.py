@@ -13,10 +13,10 @@ from trivet.machines.lab import package_cache
 from trivet.model import Checks, Size
 from trivet.node.specs import debian, gateway
 
-HOST = 5
+HOST_OCTET = 5
 """The last octet of the balancer's address."""
 SIZE = Size("balancer", 1, 512)
-INSTALL = f"""
+INSTALL_SCRIPT = f"""
 set -e
 if ! command -v haproxy >/dev/null; then
   apt-get update -q
@@ -33,7 +33,7 @@ systemctl reload-or-restart haproxy
 
 def balancer_of(state: GridState) -> GridNode:
     """Return the name and address reserved for a lab's balancer, whether or not it exists."""
-    return GridNode(f"{state.name}-balancer", 0, state.address(HOST))
+    return GridNode(f"{state.name}-balancer", 0, state.address(HOST_OCTET))
 
 
 def balancer_configuration(
@@ -86,14 +86,14 @@ def ensure_balancer(state: GridState, configuration: str, progress: Callable[[st
     The lab's network, SSH key and package cache must already exist.
     """
     machine = balancer_of(state)
-    instance = instances.listed().get(machine.name)
+    instance = instances.list_instances().get(machine.name)
     if instance is not None and instance.grid != state.name:
         raise GridError(f"the instance {machine.name} already belongs to lab {instance.grid}")
     if instance is None or not instance.made:
         instances.delete(machine.name)
         progress(f"creating {machine.name} at {machine.address}")
         alias = image.ensure_image(progress, image.node_image(debian.DEFAULT.name))
-        instances.create(state, machine, alias, SIZE, package_cache.files(state.host_address))
+        instances.create(state, machine, alias, SIZE, package_cache.client_files(state.host_address))
     instances.start(machine.name)
-    run(["incus", "exec", machine.name, "--", "sh", "-c", INSTALL], stdin=configuration, timeout=600)
+    run(["incus", "exec", machine.name, "--", "sh", "-c", INSTALL_SCRIPT], stdin=configuration, timeout=600)
     return machine.address

@@ -19,8 +19,8 @@ from typing import NamedTuple
 
 CGROUPS = Path("/sys/fs/cgroup")
 OWN_CGROUPS = Path("/proc/self/cgroup")
-GROUP = "trivet-runner"
-PER_CENT = 3
+RUNNER_CGROUP = "trivet-runner"
+RUNNER_WEIGHT_PERCENT = 3
 """The runner's CPU weight as a percentage of a node's, on kernels without ``cpu.idle``."""
 CPU_IDLE = "cpu.idle"
 """Since Linux 5.15, "1" makes a cgroup run only on idle cores, and be preempted immediately.
@@ -29,8 +29,8 @@ With only a low weight it would finish its time slice, delaying each of the twen
 several milliseconds.
 """
 
-NAP_SECONDS = 0.1
-LATE_SECONDS = 1.0
+POLL_SECONDS = 0.1
+STARVATION_SECONDS = 1.0
 """The runner counts as starved of CPU if a sleep overruns by more than this."""
 
 
@@ -44,29 +44,29 @@ class _Controller(NamedTuple):
 
 
 @contextmanager
-def lower_runner_priority(cgroups: Path = CGROUPS, own: Path = OWN_CGROUPS) -> Iterator[None]:
+def lower_runner_priority(cgroups: Path = CGROUPS, own_cgroups: Path = OWN_CGROUPS) -> Iterator[None]:
     """Give this process and its new children a lower CPU priority than the nodes.
 
     Children that are already running keep their priority, so that a probe measures what customers would see.
     """
-    controller = _controller(cgroups, own)
-    moved = controller is not None and _moved_into_group(controller)
+    controller = _find_cpu_controller(cgroups, own_cgroups)
+    moved = controller is not None and _enter_runner_cgroup(controller)
     stopped = threading.Event()
     if moved:
-        threading.Thread(target=_take_part_when_starved, args=(stopped, cgroups), daemon=True).start()
+        threading.Thread(target=_clear_idle_when_starved, args=(stopped, cgroups), daemon=True).start()
     try:
         yield
     finally:
         stopped.set()
         if controller is not None and moved:
-            _move(controller.origin)
-            _remove(controller.root / GROUP)
+            _move_to_cgroup(controller.origin)
+            _remove_cgroup(controller.root / RUNNER_CGROUP)
 
 
 @contextmanager
 def normal_runner_priority(cgroups: Path = CGROUPS) -> Iterator[None]:
     """Temporarily give low-priority runners a node's priority, for time-critical work. Requires ``cpu.idle``."""
-    files = [file for path in (cgroups / "cpu", cgroups) if (file := path / GROUP / CPU_IDLE).exists()]
+    files = [file for path in (cgroups / "cpu", cgroups) if (file := path / RUNNER_CGROUP / CPU_IDLE).exists()]
     _write(files, "0")
     try:
         yield
@@ -103,7 +103,7 @@ def set_idle(instance: str, idle: bool, cgroups: Path = CGROUPS) -> None:
                 file.write_text("1" if idle else "0", encoding="utf-8")
 
 
-def _take_part_when_starved(over: threading.Event, cgroups: Path) -> None:
+def _clear_idle_when_starved(stopped: threading.Event, cgroups: Path) -> None:
     """Clear ``cpu.idle`` on the runner and the containers whenever this process is starved of CPU.
 
     Any other process on this machine, even at the lowest priority, preempts an idle cgroup. A starved runner loses
@@ -111,59 +111,61 @@ def _take_part_when_starved(over: threading.Event, cgroups: Path) -> None:
     """
     while True:
         started_at = time.monotonic()
-        if over.wait(NAP_SECONDS):
+        if stopped.wait(POLL_SECONDS):
             return
-        if time.monotonic() - started_at > NAP_SECONDS + LATE_SECONDS:
+        if time.monotonic() - started_at > POLL_SECONDS + STARVATION_SECONDS:
             roots = (cgroups / "cpu", cgroups)
-            _write([file for path in roots for file in path.glob(f"*/{CPU_IDLE}") if _is_of_lab(file.parent)], "0")
+            _write([file for path in roots for file in path.glob(f"*/{CPU_IDLE}") if _is_lab_cgroup(file.parent)], "0")
 
 
-def _is_of_lab(group: Path) -> bool:
-    return group.name == GROUP or group.name.startswith("lxc.payload.")
+def _is_lab_cgroup(group: Path) -> bool:
+    return group.name == RUNNER_CGROUP or group.name.startswith("lxc.payload.")
 
 
-def _write(files: Sequence[Path], word: str) -> None:
+def _write(files: Sequence[Path], value: str) -> None:
     for file in files:
         # The last runner to leave the cgroup removes it.
         with suppress(OSError):
-            file.write_text(word, encoding="utf-8")
+            file.write_text(value, encoding="utf-8")
 
 
-def _controller(cgroups: Path, own: Path) -> _Controller | None:
+def _find_cpu_controller(cgroups: Path, own_cgroups: Path) -> _Controller | None:
     """Return the CPU controller with this process's current cgroup, or None if there is no controller."""
     paths = {
         names: path.lstrip("/")
-        for _, names, path in (line.split(":", 2) for line in own.read_text(encoding="utf-8").splitlines())
+        for _, names, path in (line.split(":", 2) for line in own_cgroups.read_text(encoding="utf-8").splitlines())
     }
     for names, path in paths.items():
         if "cpu" in names.split(","):
             root = cgroups / "cpu"
-            return _Controller(root, "cpu.shares", 1024, _existing(root / path, root))
+            return _Controller(root, "cpu.shares", 1024, _existing_or_root(root / path, root))
     enabled = cgroups / "cgroup.subtree_control"
     if enabled.exists() and "cpu" in enabled.read_text(encoding="utf-8").split():
-        return _Controller(cgroups, "cpu.weight", 100, _existing(cgroups / paths.get("", ""), cgroups))
+        return _Controller(cgroups, "cpu.weight", 100, _existing_or_root(cgroups / paths.get("", ""), cgroups))
     return None
 
 
-def _existing(place: Path, root: Path) -> Path:
+def _existing_or_root(path: Path, root: Path) -> Path:
     """Return ``path`` if it exists, else ``root``: a container may see only part of the cgroup tree."""
-    return place if place.is_dir() else root
+    return path if path.is_dir() else root
 
 
-def _moved_into_group(controller: _Controller) -> bool:
-    group = controller.root / GROUP
+def _enter_runner_cgroup(controller: _Controller) -> bool:
+    group = controller.root / RUNNER_CGROUP
     try:
         group.mkdir(exist_ok=True)
         if (group / CPU_IDLE).exists():
             (group / CPU_IDLE).write_text("1", encoding="utf-8")
         else:
-            (group / controller.share).write_text(str(controller.whole * PER_CENT // 100), encoding="utf-8")
+            (group / controller.share).write_text(
+                str(controller.whole * RUNNER_WEIGHT_PERCENT // 100), encoding="utf-8"
+            )
     except OSError:
         return False
-    return _move(group)
+    return _move_to_cgroup(group)
 
 
-def _move(group: Path) -> bool:
+def _move_to_cgroup(group: Path) -> bool:
     try:
         (group / "cgroup.procs").write_text(str(os.getpid()), encoding="utf-8")
     except OSError:
@@ -171,7 +173,7 @@ def _move(group: Path) -> bool:
     return True
 
 
-def _remove(group: Path) -> None:
+def _remove_cgroup(group: Path) -> None:
     """Remove the cgroup, unless it still contains another runner or a leftover child process."""
     try:
         group.rmdir()

@@ -18,8 +18,8 @@ from trivet.containers.state import (
     FIRST_MEMBER_HOST,
     FIRST_NODE_HOST,
     GRID_HOST,
-    MOST_EDGES,
-    MOST_MEMBERS,
+    MAX_EDGES,
+    MAX_GRID_MACHINES,
     check_name,
     free_index,
     taken_indices,
@@ -46,7 +46,7 @@ LAB_PACKAGES = (*package_cache.PACKAGES, *packet_rules.PACKAGES)
 """The Debian packages that a lab host needs in addition to those of a grid machine."""
 
 # Variables that are not copied from the source inventory, because the lab sets them.
-OWN_VARIABLES = (
+LAB_MANAGED_VARIABLES = (
     ADDRESSES,
     DEBIAN_RELEASE.name,
     MODE.name,
@@ -93,7 +93,7 @@ class LabStatus:
     urls: tuple[str, ...]
 
 
-def fitting_scale(*, for_magento: bool = False) -> float:
+def largest_fitting_scale(*, for_magento: bool = False) -> float:
     """Return the largest scale, in steps of 0.05, at which three nodes of size 12 fit on this machine.
 
     Size 12 is the target of the first upscale. Memory limits are not reservations, so they may add up to three
@@ -112,7 +112,7 @@ def fitting_scale(*, for_magento: bool = False) -> float:
 
 def grid_of(state: LabState) -> Grid:
     """Return a lab's grid, configured to install packages through the lab's cache."""
-    return Grid(state, package_cache.files(state.host_address))
+    return Grid(state, package_cache.client_files(state.host_address))
 
 
 class Lab:
@@ -153,14 +153,14 @@ class Lab:
             raise InputError(f"the Debian release must be {' or '.join(debian.RELEASES)}, not {release!r}")
         if release is not None and (missing := missing_series(like.variables, debian.RELEASES[release])):
             raise InputError(f"{like.inventory}: {missing.problem}", f"trivet lab up {self.name} --like {like.label}")
-        if not 0 <= grid <= MOST_MEMBERS:
-            raise InputError(f"a lab can have up to {MOST_MEMBERS} grid machines, not {grid}")
-        if not 0 <= edges <= MOST_EDGES:
-            raise InputError(f"a lab can have up to {MOST_EDGES} edges, not {edges}")
+        if not 0 <= grid <= MAX_GRID_MACHINES:
+            raise InputError(f"a lab can have up to {MAX_GRID_MACHINES} grid machines, not {grid}")
+        if not 0 <= edges <= MAX_EDGES:
+            raise InputError(f"a lab can have up to {MAX_EDGES} edges, not {edges}")
         balancer = balancer or like.balancer is not None
         checks = Checks.from_variables(like.variables, str(like.inventory))
         machine.prepare(progress, LAB_PACKAGES)
-        state = self._wanted(like, scale, release, balancer)
+        state = self._desired_state(like, scale, release, balancer)
         add_grid_machines(state, grid)
         for number in range(len(state.edges), edges):
             host = FIRST_EDGE_HOST + number
@@ -199,9 +199,9 @@ class Lab:
     def status(self) -> LabStatus:
         """Return the lab's current state. Raise a GridError if it does not exist or Incus is not responding."""
         state = LabState.load(self.name)
-        if not machine.daemon_answers():
+        if not machine.is_daemon_ready():
             raise GridError("the Incus daemon is not responding", f"trivet lab up {self.name}")
-        containers = instances.listed()
+        containers = instances.list_instances()
         nodes = []
         for node in (*state.machines, *([balancer_of(state)] if state.balancer else [])):
             instance = containers.get(node.name)
@@ -214,7 +214,9 @@ class Lab:
         urls = tuple(f"http://{address}/" for address in state.gateways or [state.balancer])
         return LabStatus(tuple(nodes), tuple(state.gateways), urls)
 
-    def _wanted(self, like: Environment, scale: float | None, release: str | None, balancer: bool = False) -> LabState:
+    def _desired_state(
+        self, like: Environment, scale: float | None, release: str | None, balancer: bool = False
+    ) -> LabState:
         if (labs_directory() / self.name / FILE).exists():
             state = LabState.load(self.name)
             if state.like != like.name or len(state.nodes) != len(like.nodes):
@@ -242,7 +244,7 @@ class Lab:
             name=self.name,
             like=like.name,
             index=free_index({index for name, index in taken_indices().items() if name != self.name}),
-            scale=fitting_scale(for_magento=like.probe_contract == "magento") if scale is None else scale,
+            scale=largest_fitting_scale(for_magento=like.probe_contract == "magento") if scale is None else scale,
             size=like.size,
             nodes=[],
             gateways=[],
@@ -268,7 +270,7 @@ class Lab:
     @staticmethod
     def _restore_priorities(state: LabState) -> None:
         """Reset the nodes' CPU priorities, which an interrupted change may have left lowered."""
-        containers = instances.listed()
+        containers = instances.list_instances()
         for node in state.nodes:
             if node.name in containers and containers[node.name].grid == state.name and containers[node.name].made:
                 LabPriorities().restore_node_priority(node.name)
@@ -302,12 +304,12 @@ class Lab:
         return " ".join(fields[:2])
 
 
-def add_grid_machines(state: LabState, wanted: int) -> None:
+def add_grid_machines(state: LabState, count: int) -> None:
     """Add grid machines to the state until it has ``count`` of them. None is removed."""
     name = f"{state.name}-grid"
-    if wanted and state.builder is None:
+    if count and state.builder is None:
         state.builder = GridNode(name, GRID_HOST - FIRST_GATEWAY_HOST + 1, state.address(GRID_HOST))
-    for number in range(len(state.grid_machines), wanted):
+    for number in range(len(state.grid_machines), count):
         host = FIRST_MEMBER_HOST + number - 1
         state.members.append(GridNode(f"{name}-{number + 1}", host - FIRST_GATEWAY_HOST + 1, state.address(host)))
 
@@ -331,6 +333,6 @@ def _shared_variables(like: Environment) -> dict[str, Any]:
     return {
         key: value
         for key, value in with_key_files(like.variables, key_files(like.variables, like.inventory)).items()
-        if "_" in key and not key.startswith("ansible_") and key not in OWN_VARIABLES
+        if "_" in key and not key.startswith("ansible_") and key not in LAB_MANAGED_VARIABLES
         if keeps_backups or not key.startswith("backup_")
     }

@@ -19,7 +19,7 @@ PACKAGES = ("nginx-light",)
 """apt-cacher-ng is not used because it fails with resolvers that do not answer AAAA queries."""
 
 
-def _files(address: str) -> tuple[Path, Path]:
+def _runtime_files(address: str) -> tuple[Path, Path]:
     """Return the configuration file and pid file of the cache that listens on ``address``."""
     return RUN_DIRECTORY / f"packages-{address}.conf", RUN_DIRECTORY / f"packages-{address}.pid"
 
@@ -29,7 +29,7 @@ def start(address: str) -> None:
     stop(address)
     RUN_DIRECTORY.mkdir(parents=True, exist_ok=True)
     (CACHE_DIRECTORY / "packages").mkdir(parents=True, exist_ok=True)
-    configuration, pid = _files(address)
+    configuration, pid = _runtime_files(address)
     servers = _nameservers(Path("/etc/resolv.conf").read_text(encoding="utf-8"))
     configuration.write_text(_configuration(address, pid, servers), encoding="utf-8")
     run(["nginx", "-c", str(configuration), "-p", str(RUN_DIRECTORY)], timeout=30)
@@ -49,31 +49,31 @@ def _nameservers(resolv_conf: str) -> str:
 
 def stop(address: str) -> None:
     """Stop the cache if it is running."""
-    configuration, pid_file = _files(address)
+    configuration, pid_file = _runtime_files(address)
     pid = pid_file.read_text().strip() if pid_file.exists() else ""
     if pid.isdigit():
-        _end_nginx(int(pid))
+        _stop_nginx(int(pid))
     # Clean up only after nginx has exited: while exiting, it would delete its successor's pid file.
     pid_file.unlink(missing_ok=True)
     configuration.unlink(missing_ok=True)
 
 
-def _end_nginx(number: int) -> None:
+def _stop_nginx(pid: int) -> None:
     """Stop nginx gracefully, or else by force."""
     for signal_number in (signal.SIGQUIT, signal.SIGTERM, signal.SIGKILL):
-        if not _is_nginx(number):
+        if not _is_nginx(pid):
             return
         with contextlib.suppress(ProcessLookupError):
-            os.kill(number, signal_number)
+            os.kill(pid, signal_number)
         deadline = time.monotonic() + 5
-        while _is_nginx(number) and time.monotonic() < deadline:
+        while _is_nginx(pid) and time.monotonic() < deadline:
             time.sleep(0.05)
 
 
-def _is_nginx(number: int) -> bool:
+def _is_nginx(pid: int) -> bool:
     try:
         # The command line of a zombie is empty.
-        return b"nginx" in Path(f"/proc/{number}/cmdline").read_bytes()
+        return b"nginx" in Path(f"/proc/{pid}/cmdline").read_bytes()
     except OSError:
         return False
 
@@ -107,7 +107,7 @@ http {{
 """
 
 
-def files(host_address: str) -> dict[str, str]:
+def client_files(host_address: str) -> dict[str, str]:
     """Return the files, as content by path, that make a container use the cache."""
     return {"/etc/apt/apt.conf.d/01trivet-lab": apt_configuration(host_address)}
 

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from trivet.containers.shell import attempt, run
+from trivet.containers.shell import run, run_unchecked
 
 PACKAGES = ("nftables",)
 
@@ -20,7 +20,7 @@ def chaos_device(bridge: str) -> str:
 
 def remove_chaos(lab: str, bridge: str) -> None:
     """Remove the network objects left behind by a chaos test that was killed."""
-    attempt(["ip", "link", "delete", chaos_device(bridge)])
+    run_unchecked(["ip", "link", "delete", chaos_device(bridge)])
     for family in ("bridge", "netdev"):
-        if attempt(["nft", "list", "table", family, chaos_table(lab)]).returncode == 0:
+        if run_unchecked(["nft", "list", "table", family, chaos_table(lab)]).returncode == 0:
             run(["nft", "delete", "table", family, chaos_table(lab)])

@@ -38,5 +38,5 @@ class LabPriorities:
 def after_start(node: str, others: list[str]) -> None:
     """Reapply the settings lost when a container restarts: the others' core pinning and its own low priority."""
     cores.pin_one_core_each(others)
-    if instances.listed()[node].cpu_allowance == f"{LOW_PERCENT}%":
+    if instances.list_instances()[node].cpu_allowance == f"{LOW_PERCENT}%":
         cores.set_idle(node, True)

@@ -19,7 +19,7 @@ from typing import Any
 from trivet.errors import InputError, PlaybookError, TrivetError
 from trivet.machines.ansible import PlaybookEvent, run_on_controller
 from trivet.machines.providers.aws_settings import ENVIRONMENT_TAG, AwsSettings
-from trivet.machines.providers.progress import Tell, silent
+from trivet.machines.providers.progress import ProgressCallback, ignore_progress
 from trivet.machines.providers.reachable import WaitForSsh, new_node, wait_for_ssh
 from trivet.model.environment import Environment, Node
 from trivet.model.size import Size, size_named
@@ -27,7 +27,7 @@ from trivet.paths import has_collection
 
 COLLECTION = "amazon.aws"
 TIMEOUT_SECONDS = 1800
-ALIVE = ("pending", "running", "stopping", "stopped")
+LIVE_STATES = ("pending", "running", "stopping", "stopped")
 
 # Advice for the operator, by a phrase in the error from the AWS SDK or EC2.
 ADVICE = {
@@ -46,7 +46,9 @@ Instance = Mapping[str, Any]
 class AwsProvider:
     """Create, stop, resize, start and terminate EC2 instances. Requires boto3 and the collection amazon.aws."""
 
-    def __init__(self, environment: Environment, tell: Tell = silent, wait: WaitForSsh = wait_for_ssh) -> None:
+    def __init__(
+        self, environment: Environment, on_progress: ProgressCallback = ignore_progress, wait: WaitForSsh = wait_for_ssh
+    ) -> None:
         if importlib.util.find_spec("boto3") is None:
             raise InputError("provider aws needs boto3, which is not installed", "pip install 'trivet[aws]'")
         if not has_collection(COLLECTION):
@@ -56,18 +58,18 @@ class AwsProvider:
             )
         self._environment = environment
         self._settings = AwsSettings.of(environment)
-        self._tell = tell
+        self._on_progress = on_progress
         self._wait = wait
         self._ids: dict[str, str] = {}
 
     def check(self, node: Node, size: str = "") -> None:
         """Check that the instance exists, has the node's address, and would survive a stop."""
         instance = self._find("check", node.name, node)
-        reasons = unfit(instance, node, self._settings.instance_types)
+        reasons = resize_blockers(instance, node, self._settings.instance_types)
         if reasons:
             raise InputError(
                 f"{node.name} ({instance['instance_id']}) cannot be resized: {'; '.join(reasons)}",
-                self._describe(instance["instance_id"]),
+                self._describe_command(instance["instance_id"]),
             )
 
     def target(self, size: str) -> Size:
@@ -77,17 +79,17 @@ class AwsProvider:
 
     def stop(self, node: Node) -> None:
         """Shut the instance down gracefully, and wait until EC2 reports it as stopped."""
-        self._play("stop", node.name, "aws_stop.yml", self._identity(node, "stop"))
+        self._play("stop", node.name, "aws_stop.yml", self._instance_id_variable(node, "stop"))
 
     def resize(self, node: Node, size: str) -> None:
         """Change the type of the stopped instance, unless it already has that type."""
         variables = {"trivet_aws_instance_type": self._settings.instance_type(size)}
-        self._play("resize", node.name, "aws_resize.yml", self._identity(node, "resize") | variables)
+        self._play("resize", node.name, "aws_resize.yml", self._instance_id_variable(node, "resize") | variables)
 
     def start(self, node: Node) -> None:
         """Start the instance and wait for SSH."""
-        self._play("start", node.name, "aws_start.yml", self._identity(node, "start"))
-        self._tell(f"waiting for SSH on {node.name}")
+        self._play("start", node.name, "aws_start.yml", self._instance_id_variable(node, "start"))
+        self._on_progress(f"waiting for SSH on {node.name}")
         self._wait(self._environment, node)
 
     def record(self, variable: str, value: str) -> bool:
@@ -106,10 +108,10 @@ class AwsProvider:
         if not private_address:
             raise TrivetError(
                 f"{name} ({instance.get('instance_id')}) was created, but EC2 reports no private address for it",
-                self._describe(str(instance.get("instance_id"))),
+                self._describe_command(str(instance.get("instance_id"))),
             )
         self._ids[name] = str(instance["instance_id"])
-        self._tell(f"waiting for SSH on {name} ({private_address})")
+        self._on_progress(f"waiting for SSH on {name} ({private_address})")
         self._wait(self._environment, new_node(self._environment, name, private_address))
         return private_address
 
@@ -130,7 +132,7 @@ class AwsProvider:
         instance = self._lookup("delete", node.name, node)
         if instance is None:
             return
-        self._refuse_another(instance, node)
+        self._verify_address(instance, node)
         if (instance.get("tags") or {}).get(ENVIRONMENT_TAG) != self._environment.name:
             raise InputError(
                 f"refusing to terminate {node.name} ({instance['instance_id']}): it has no tag "
@@ -141,27 +143,27 @@ class AwsProvider:
         self._play("delete", node.name, "aws_delete.yml", {"trivet_aws_instance_id": instance["instance_id"]})
         self._ids.pop(node.name, None)
 
-    def _identity(self, node: Node, verb: str) -> dict[str, Any]:
+    def _instance_id_variable(self, node: Node, action: str) -> dict[str, Any]:
         """Return the playbook variable with the node's instance id, which is looked up and verified only once."""
         if node.name not in self._ids:
-            self._find(verb, node.name, node)
+            self._find(action, node.name, node)
         return {"trivet_aws_instance_id": self._ids[node.name]}
 
-    def _find(self, verb: str, name: str, node: Node) -> Instance:
-        instance = self._lookup(verb, name, node)
+    def _find(self, action: str, name: str, node: Node) -> Instance:
+        instance = self._lookup(action, name, node)
         if instance is None:
             instance_id = node.variables.get("trivet_aws_instance_id")
             tags = f"with the tags Name={name} and {ENVIRONMENT_TAG}={self._environment.name}"
             raise InputError(
-                f"{verb} {name}: there is no instance {instance_id or tags} in {self._settings.region}",
+                f"{action} {name}: there is no instance {instance_id or tags} in {self._settings.region}",
                 f"aws ec2 describe-instances --region {self._settings.region}; "
                 "then set trivet_aws_instance_id for the host",
             )
-        self._refuse_another(instance, node)
+        self._verify_address(instance, node)
         self._ids[name] = str(instance["instance_id"])
         return instance
 
-    def _lookup(self, verb: str, name: str, node: Node) -> Instance | None:
+    def _lookup(self, action: str, name: str, node: Node) -> Instance | None:
         """Return the node's instance, or None. Raise an InputError if several match."""
         instance_id = str(node.variables.get("trivet_aws_instance_id") or "")
         selector = (
@@ -169,39 +171,39 @@ class AwsProvider:
             if instance_id
             else {"tag:Name": name, f"tag:{ENVIRONMENT_TAG}": self._settings.environment}
         )
-        filters = {**selector, "instance-state-name": list(ALIVE)}
-        matches = self._run(verb, name, "aws_find.yml", {"trivet_aws_filters": filters}).get("instances") or []
+        filters = {**selector, "instance-state-name": list(LIVE_STATES)}
+        matches = self._run(action, name, "aws_find.yml", {"trivet_aws_filters": filters}).get("instances") or []
         if len(matches) > 1:
             ids = ", ".join(str(instance["instance_id"]) for instance in matches)
             raise InputError(
-                f"{verb} {name}: {len(matches)} instances have the tags of {name}: {ids}",
+                f"{action} {name}: {len(matches)} instances have the tags of {name}: {ids}",
                 f"set trivet_aws_instance_id of {name} in {self._environment.inventory}",
             )
         return matches[0] if matches else None
 
-    def _refuse_another(self, instance: Instance, node: Node) -> None:
+    def _verify_address(self, instance: Instance, node: Node) -> None:
         addresses = [instance.get("private_ip_address"), instance.get("public_ip_address")]
         if node.address not in addresses:
             actual = " and ".join(str(address) for address in addresses if address)
             raise InputError(
                 f"{instance['instance_id']} is not {node.name}: its address is {actual}, "
                 f"but the inventory has {node.address}",
-                self._describe(str(instance["instance_id"])),
+                self._describe_command(str(instance["instance_id"])),
             )
 
     def _tags(self) -> dict[str, Any]:
         return {"trivet_aws_tag": ENVIRONMENT_TAG, "trivet_aws_environment": self._settings.environment}
 
-    def _play(self, verb: str, name: str, playbook: str, variables: Mapping[str, Any]) -> Instance:
-        instance: Instance = self._run(verb, name, playbook, variables).get("instance") or {}
+    def _play(self, action: str, name: str, playbook: str, variables: Mapping[str, Any]) -> Instance:
+        instance: Instance = self._run(action, name, playbook, variables).get("instance") or {}
         return instance
 
-    def _run(self, verb: str, name: str, playbook: str, variables: Mapping[str, Any]) -> dict[str, Any]:
+    def _run(self, action: str, name: str, playbook: str, variables: Mapping[str, Any]) -> dict[str, Any]:
         try:
             return run_on_controller(
                 f"providers/{playbook}",
                 {**self._settings.connection(), **variables},
-                listener=self._tell_task,
+                listener=self._report_task,
                 timeout=TIMEOUT_SECONDS,
             )
         except PlaybookError as error:
@@ -209,19 +211,19 @@ class AwsProvider:
             advice = next((advice for phrase, advice in ADVICE.items() if phrase in message), None)
             instance_id = self._ids.get(name)
             raise TrivetError(
-                f"{verb} of {name}{f' ({instance_id})' if instance_id else ''} failed at EC2: {message}",
-                advice or (self._describe(instance_id) if instance_id else None),
+                f"{action} of {name}{f' ({instance_id})' if instance_id else ''} failed at EC2: {message}",
+                advice or (self._describe_command(instance_id) if instance_id else None),
             ) from error
 
-    def _tell_task(self, event: PlaybookEvent) -> None:
+    def _report_task(self, event: PlaybookEvent) -> None:
         if event.state == "begins" and event.task:
-            self._tell(event.task)
+            self._on_progress(event.task)
 
-    def _describe(self, instance_id: str) -> str:
+    def _describe_command(self, instance_id: str) -> str:
         return f"aws ec2 describe-instances --region {self._settings.region} --instance-ids {instance_id}"
 
 
-def unfit(instance: Instance, node: Node, instance_types: Mapping[str, str]) -> list[str]:
+def resize_blockers(instance: Instance, node: Node, instance_types: Mapping[str, str]) -> list[str]:
     """Return the reasons why an instance cannot safely be stopped and resized.
 
     Args:
@@ -237,7 +239,7 @@ def unfit(instance: Instance, node: Node, instance_types: Mapping[str, str]) -> 
             f"its type {instance.get('instance_type')} is not in trivet_aws_instance_types "
             f"({', '.join(instance_types.values())}), so the new type might need different drivers"
         )
-    if node.ssh_host in _passing_addresses(instance):
+    if node.ssh_host in _ephemeral_addresses(instance):
         reasons.append(
             f"SSH connects to {node.ssh_host}, which is not an Elastic IP and is released when the instance stops; "
             "use the private address, or an Elastic IP"
@@ -245,7 +247,7 @@ def unfit(instance: Instance, node: Node, instance_types: Mapping[str, str]) -> 
     return reasons
 
 
-def _passing_addresses(instance: Instance) -> list[str]:
+def _ephemeral_addresses(instance: Instance) -> list[str]:
     """Return the public addresses that EC2 releases at the next stop. Their owner is ``amazon``."""
     associations = [interface.get("association") or {} for interface in instance.get("network_interfaces") or []]
     return [

@@ -50,7 +50,7 @@ class AwsSettings:
     def of(cls, environment: Environment) -> AwsSettings:
         """Read and validate the settings of an environment."""
         texts = {
-            key: _text(environment, f"trivet_aws_{key}")
+            key: _string_setting(environment, f"trivet_aws_{key}")
             for key in ("region", "endpoint", "profile", "image", "subnet", "key_name")
         }
         if not texts["region"]:
@@ -105,7 +105,7 @@ def _disk_gb(environment: Environment) -> int:
     return int(value)
 
 
-def _text(environment: Environment, key: str) -> str:
+def _string_setting(environment: Environment, key: str) -> str:
     value = environment.variables.get(key)
     if value in (None, ""):
         return ""

@@ -30,7 +30,7 @@ from dataclasses import asdict
 from typing import IO, Any
 
 from trivet.errors import InputError, TrivetError
-from trivet.machines.providers.progress import Tell, silent
+from trivet.machines.providers.progress import ProgressCallback, ignore_progress
 from trivet.model.environment import Environment, Node
 from trivet.model.size import Size, size_named
 
@@ -42,7 +42,7 @@ POLL_SECONDS = 0.05
 class CommandProvider:
     """A provider that calls ``trivet_provider_command``."""
 
-    def __init__(self, environment: Environment, tell: Tell = silent) -> None:
+    def __init__(self, environment: Environment, on_progress: ProgressCallback = ignore_progress) -> None:
         program = str(environment.variables.get("trivet_provider_command") or "")
         if not program or shutil.which(program) is None:
             raise InputError(
@@ -51,7 +51,7 @@ class CommandProvider:
             )
         self._program = program
         self._environment = environment
-        self._tell = tell
+        self._on_progress = on_progress
 
     def check(self, node: Node, size: str = "") -> None:
         self._call("check", node.name, node.address)
@@ -75,7 +75,7 @@ class CommandProvider:
     def create(self, name: str, size: str, address: str | None = None) -> str:
         """Create a machine and return the address that the program reports. It must be an unused IPv4 address."""
         response = self._call("create", name, address, self.target(size))
-        return self._new_address(name, response.get("address"))
+        return self._validate_address(name, response.get("address"))
 
     def admit(self, node: Node) -> None:
         """Do nothing: this provider manages no load balancer."""
@@ -87,13 +87,13 @@ class CommandProvider:
     def delete(self, node: Node) -> None:
         self._call("delete", node.name, node.address)
 
-    def _new_address(self, name: str, said: Any) -> str:
+    def _validate_address(self, name: str, reported: Any) -> str:
         call = f"{self._program} create {name}"
         try:
             # Accept strings only: ipaddress would read the number 17 as 0.0.0.17.
-            address = str(ipaddress.IPv4Address(said if isinstance(said, str) else ""))
+            address = str(ipaddress.IPv4Address(reported if isinstance(reported, str) else ""))
         except ValueError as error:
-            description = "no address" if said is None else f"{said!r}, which is not an IPv4 address"
+            description = "no address" if reported is None else f"{reported!r}, which is not an IPv4 address"
             raise TrivetError(
                 f"{call} succeeded but returned {description}; expected a line such as "
                 '{"address": "192.0.2.14"} on its standard output',
@@ -105,11 +105,11 @@ class CommandProvider:
             raise TrivetError(f"{call} returned {address}, which is the address of {taken[address]}")
         return address
 
-    def _call(self, verb: str, name: str, address: str | None, size: Size | None = None) -> dict[str, Any]:
+    def _call(self, action: str, name: str, address: str | None, size: Size | None = None) -> dict[str, Any]:
         """Run the program for one action and return its merged responses. Later values override earlier ones."""
-        call = f"{self._program} {verb} {name}"
+        call = f"{self._program} {action} {name}"
         request = {
-            "verb": verb,
+            "verb": action,
             "node": name,
             "address": address,
             "size": asdict(size) if size else None,
@@ -119,41 +119,43 @@ class CommandProvider:
         with tempfile.TemporaryFile() as stdin, tempfile.TemporaryFile() as output, tempfile.TemporaryFile() as errors:
             stdin.write(json.dumps(request).encode() + b"\n")
             stdin.seek(0)
-            process = self._start([self._program, verb, name], _variables(request, size), stdin, output, errors)
-            responses = _Answers(output, call, self._tell)
+            process = self._start(
+                [self._program, action, name], _environment_variables(request, size), stdin, output, errors
+            )
+            responses = _ResponseReader(output, call, self._on_progress)
             _wait(process, call, responses)
             if process.returncode != 0:
-                reason = _last_words(errors) or _last_words(output) or "no output"
+                reason = _last_lines(errors) or _last_lines(output) or "no output"
                 raise TrivetError(f"{call} failed with exit code {process.returncode}: {reason}")
-            return responses.rest()
+            return responses.finish()
 
     def _start(
-        self, words: list[str], variables: dict[str, str], asked: IO[bytes], output: IO[bytes], errors: IO[bytes]
+        self, argv: list[str], variables: dict[str, str], stdin: IO[bytes], output: IO[bytes], errors: IO[bytes]
     ) -> subprocess.Popen[bytes]:
         try:
             return subprocess.Popen(
-                words,
+                argv,
                 env={**os.environ, **variables},
-                stdin=asked,
+                stdin=stdin,
                 stdout=output,
                 stderr=errors,
                 # In its own session, Ctrl-C does not reach the program and cannot leave a machine half stopped.
                 start_new_session=True,
             )
         except OSError as error:
-            raise TrivetError(f"{' '.join(words)} could not be started: {error.strerror}") from error
+            raise TrivetError(f"{' '.join(argv)} could not be started: {error.strerror}") from error
 
 
-class _Answers:
+class _ResponseReader:
     """Parse the program's output while it runs, and forward its progress messages."""
 
-    def __init__(self, output: IO[bytes], call: str, tell: Tell) -> None:
+    def __init__(self, output: IO[bytes], call: str, on_progress: ProgressCallback) -> None:
         self._output = output
         self._call = call
-        self._tell = tell
+        self._on_progress = on_progress
         self._position = 0
-        self._begun = b""
-        self._said: dict[str, Any] = {}
+        self._partial_line = b""
+        self._responses: dict[str, Any] = {}
         self._malformed = ""
 
     def read(self) -> None:
@@ -161,28 +163,28 @@ class _Answers:
         # Do not seek: the file offset is shared with the program.
         while chunk := os.pread(self._output.fileno(), 65536, self._position):
             self._position += len(chunk)
-            *lines, self._begun = (self._begun + chunk).split(b"\n")
+            *lines, self._partial_line = (self._partial_line + chunk).split(b"\n")
             for line in lines:
-                self._take(line)
+                self._parse_line(line)
 
-    def rest(self) -> dict[str, Any]:
+    def finish(self) -> dict[str, Any]:
         """Process the remaining output and return the merged responses.
 
         Raises:
             TrivetError: A line was malformed. This is raised only now, so that the action is not interrupted.
         """
         self.read()
-        self._take(self._begun)
-        self._begun = b""
+        self._parse_line(self._partial_line)
+        self._partial_line = b""
         if self._malformed:
             raise TrivetError(
                 f"{self._call} printed {self._malformed}, which is not JSON; a line that starts with {{ must "
                 'be an object such as {"progress": "waiting for the disk"} or {"address": "192.0.2.14"}',
                 "fix the program; the action can safely be repeated",
             )
-        return self._said
+        return self._responses
 
-    def _take(self, line: bytes) -> None:
+    def _parse_line(self, line: bytes) -> None:
         text = line.decode(errors="replace").strip()
         if not text.startswith("{"):
             return
@@ -192,11 +194,11 @@ class _Answers:
             self._malformed = self._malformed or text[:200]
             return
         if response.get("progress"):
-            self._tell(str(response["progress"]))
-        self._said |= response
+            self._on_progress(str(response["progress"]))
+        self._responses |= response
 
 
-def _variables(request: dict[str, Any], size: Size | None) -> dict[str, str]:
+def _environment_variables(request: dict[str, Any], size: Size | None) -> dict[str, str]:
     variables = {
         "TRIVET_NODE": request["node"],
         "TRIVET_ADDRESS": request["address"] or "",
@@ -208,13 +210,13 @@ def _variables(request: dict[str, Any], size: Size | None) -> dict[str, str]:
     return variables
 
 
-def _wait(process: subprocess.Popen[bytes], call: str, answers: _Answers) -> None:
+def _wait(process: subprocess.Popen[bytes], call: str, responses: _ResponseReader) -> None:
     """Wait for the program to exit. On timeout, terminate its process group and raise a TrivetError."""
     deadline = time.monotonic() + TIMEOUT_SECONDS
     while process.poll() is None:
-        answers.read()
+        responses.read()
         if time.monotonic() > deadline:
-            _end(process)
+            _terminate(process)
             raise TrivetError(
                 f"{call} timed out after {TIMEOUT_SECONDS} s, and was terminated with its child processes",
                 "check the machine at your provider; the action can safely be repeated",
@@ -222,7 +224,7 @@ def _wait(process: subprocess.Popen[bytes], call: str, answers: _Answers) -> Non
         time.sleep(POLL_SECONDS)
 
 
-def _end(process: subprocess.Popen[bytes]) -> None:
+def _terminate(process: subprocess.Popen[bytes]) -> None:
     """Terminate the program's process group with SIGTERM, then with SIGKILL."""
     for number in (signal.SIGTERM, signal.SIGKILL):
         with contextlib.suppress(ProcessLookupError):
@@ -232,7 +234,7 @@ def _end(process: subprocess.Popen[bytes]) -> None:
             process.wait(GRACE_SECONDS)
 
 
-def _last_words(stream: IO[bytes], lines: int = 3) -> str:
+def _last_lines(stream: IO[bytes], lines: int = 3) -> str:
     size = os.fstat(stream.fileno()).st_size
     text = os.pread(stream.fileno(), 4096, max(0, size - 4096)).decode(errors="replace")
     return " / ".join(text.strip().splitlines()[-lines:])

@@ -10,7 +10,7 @@ from trivet.model.environment import Environment, Node
 from trivet.model.size import Size
 from trivet.node.specs.host import DEBIAN_RELEASE
 
-RECORDED = {"trivet_size": "size", DEBIAN_RELEASE.name: "release"}
+STATE_ATTRIBUTES = {"trivet_size": "size", DEBIAN_RELEASE.name: "release"}
 """The lab state's attribute for each inventory variable."""
 
 
@@ -27,7 +27,7 @@ class IncusProvider:
 
     def check(self, node: Node, size: str = "") -> None:
         """Check that the node is an instance of the lab."""
-        instance = instances.listed().get(node.name)
+        instance = instances.list_instances().get(node.name)
         if instance is None or instance.grid != self._state.name:
             raise InputError(
                 f"{node.name} is not an instance of lab {self._state.name}", f"trivet lab up {self._state.name}"
@@ -50,7 +50,7 @@ class IncusProvider:
 
     def record(self, variable: str, value: str) -> bool:
         """Save the value in the lab's state, from which the inventory is generated."""
-        setattr(self._state, RECORDED[variable], value)
+        setattr(self._state, STATE_ATTRIBUTES[variable], value)
         self._state.save()
         return True
 
@@ -67,7 +67,7 @@ class IncusProvider:
 
     def check_create(self, name: str, size: str, address: str | None = None) -> None:
         """Check that Incus responds and that no other lab has an instance of this name."""
-        instance = instances.listed().get(name)
+        instance = instances.list_instances().get(name)
         if instance is not None and instance.grid != self._state.name:
             raise InputError(f"the instance {name} already belongs to lab {instance.grid}")
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-Tell = Callable[[str], None]
+ProgressCallback = Callable[[str], None]
 
 
-def silent(_words: str) -> None:
+def ignore_progress(_message: str) -> None:
     """Discard a progress message."""

@@ -10,7 +10,7 @@ from trivet.machines.providers import hetzner
 from trivet.machines.providers.aws import AwsProvider
 from trivet.machines.providers.command import CommandProvider
 from trivet.machines.providers.incus import IncusProvider
-from trivet.machines.providers.progress import Tell, silent
+from trivet.machines.providers.progress import ProgressCallback, ignore_progress
 from trivet.model.environment import Environment, Node
 from trivet.model.size import Size
 
@@ -63,18 +63,18 @@ class Provider(Protocol):
         """Delete the machine and its disks permanently, if it exists."""
 
 
-def provider_for(environment: Environment, tell: Tell = silent) -> Provider:
+def provider_for(environment: Environment, on_progress: ProgressCallback = ignore_progress) -> Provider:
     """Return the provider named by the inventory's ``trivet_provider``."""
     name = environment.provider
     if name == "incus":
         return IncusProvider(environment)
     if name == "command":
-        return CommandProvider(environment, tell)
+        return CommandProvider(environment, on_progress)
     if name == "aws":
-        return AwsProvider(environment, tell)
+        return AwsProvider(environment, on_progress)
     if name == hetzner.NAME:
-        hetzner.need_library()
+        hetzner.require_hcloud()
         from trivet.machines.providers.hetzner.provider import HetznerProvider
 
-        return HetznerProvider(environment, tell)
+        return HetznerProvider(environment, on_progress)
     raise InputError(f"{environment.inventory}: trivet_provider is {name!r}; it must be incus, command, aws or hetzner")

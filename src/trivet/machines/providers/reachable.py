@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from trivet.errors import TrivetError
 from trivet.machines.remote import Nodes
-from trivet.machines.remote.login import login_by_hand
+from trivet.machines.remote.login import manual_login_command
 from trivet.model.environment import Environment, Node
 
 WAIT_SECONDS = 600
@@ -29,25 +29,25 @@ def wait_for_ssh(environment: Environment, node: Node) -> None:
             if "Host key verification failed" in result.error:
                 raise TrivetError(
                     f"{node.name} is running, but the SSH host key of {node.ssh_host} was rejected: "
-                    f"{_why_refused(result.error)}",
-                    f"ssh-keygen -R {node.ssh_host}; {login_by_hand(node)} true, to accept the new key, "
+                    f"{_host_key_error(result.error)}",
+                    f"ssh-keygen -R {node.ssh_host}; {manual_login_command(node)} true, to accept the new key, "
                     "but only if you know that the machine was recreated",
                 )
             if time.monotonic() > deadline:
                 raise TrivetError(
                     f"{node.name} is running, but SSH still fails after {WAIT_SECONDS} s: {result.error}",
-                    f"{login_by_hand(node)} true",
+                    f"{manual_login_command(node)} true",
                 )
             time.sleep(PAUSE_SECONDS)
 
 
-def _why_refused(error: str) -> str:
+def _host_key_error(error: str) -> str:
     """Return the line of OpenSSH's error that gives the cause, without the long warning before it."""
     before, _, _ = error.partition("Host key verification failed")
     return before.strip().rpartition("\n")[2] or error
 
 
-def given_node(environment: Environment, name: str, address: str) -> Node:
+def unlisted_node(environment: Environment, name: str, address: str) -> Node:
     """Return a Node for an existing machine outside the inventory, with the SSH settings of the first node."""
     template = environment.nodes[0]
     return replace(template, name=name, address=address, variables={**template.variables, "ansible_host": address})
@@ -58,6 +58,6 @@ def new_node(environment: Environment, name: str, address: str) -> Node:
 
     A StrictHostKeyChecking option in the inventory takes precedence, because OpenSSH uses the first value.
     """
-    node = given_node(environment, name, address)
+    node = unlisted_node(environment, name, address)
     options = f"{node.variables.get('ansible_ssh_common_args', '')} -o StrictHostKeyChecking=accept-new"
     return replace(node, variables={**node.variables, "ansible_ssh_common_args": options.strip()})

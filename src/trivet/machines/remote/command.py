@@ -13,7 +13,14 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 from typing import IO, NoReturn
 
-from trivet.machines.remote.login import LOGIN_SHELL, MARK, as_root_line, marked_command, preface, ssh_command
+from trivet.machines.remote.login import (
+    LOGIN_SHELL,
+    OUTPUT_MARKER,
+    argv_with_marker,
+    as_root_line,
+    ssh_command,
+    stdin_preamble,
+)
 from trivet.model.environment import Node
 
 
@@ -34,7 +41,7 @@ class NodeCommand:
     @property
     def read(self) -> NodeCommand:
         """A copy of the command whose output is stripped of login banners."""
-        return replace(self, words=tuple(marked_command(self.words)), is_read=True)
+        return replace(self, words=tuple(argv_with_marker(self.words)), is_read=True)
 
     @contextmanager
     def running(
@@ -68,19 +75,19 @@ class NodeCommand:
                     with suppress(BrokenPipeError):
                         process.stdin.write(self.preface)
                 if isinstance(process.stdout, io.RawIOBase):
-                    _skip_to_answer(process.stdout)
+                    _skip_to_marker(process.stdout)
                     process.stdout = io.BufferedReader(process.stdout)
                 yield process
 
-    def take_over(self) -> NoReturn:
+    def replace_process(self) -> NoReturn:
         """Replace this process with the command, which inherits the terminal, signals and exit code."""
         sys.stdout.flush()
         if self.preface:
-            _begin_input(self.preface)
+            _prepend_to_stdin(self.preface)
         os.execvp(self.words[0], self.words)
 
 
-def node_command(node: Node, words: Sequence[str], *, terminal: bool) -> NodeCommand:
+def node_command(node: Node, argv: Sequence[str], *, terminal: bool) -> NodeCommand:
     """Build the command that runs ``argv`` on a node as root.
 
     Args:
@@ -88,28 +95,28 @@ def node_command(node: Node, words: Sequence[str], *, terminal: bool) -> NodeCom
         terminal: Allocate a terminal, on which sudo can prompt for a password.
     """
     if node.door is not None:
-        exec_argv = node.door.command(words or LOGIN_SHELL, terminal=terminal)
+        exec_argv = node.door.command(argv or LOGIN_SHELL, terminal=terminal)
         machine = node.door.machine
         return node_command(machine, exec_argv, terminal=terminal) if machine else NodeCommand(tuple(exec_argv))
     connection = (*ssh_command(node), *(["-t"] if terminal else []), node.login)
-    if not words:
+    if not argv:
         return NodeCommand(connection)
-    line = as_root_line(node, words, terminal=terminal)
-    return NodeCommand((*connection, line), b"" if terminal else preface(node))
+    line = as_root_line(node, argv, terminal=terminal)
+    return NodeCommand((*connection, line), b"" if terminal else stdin_preamble(node))
 
 
-def _begin_input(first: bytes) -> None:
+def _prepend_to_stdin(prefix: bytes) -> None:
     """Prepend bytes to this process's stdin. If stdin is a terminal, do not read from it."""
     read, write = os.pipe()
-    os.write(write, first)
+    os.write(write, prefix)
     if not sys.stdin.isatty():
         subprocess.Popen(["cat"], stdout=write)
     os.close(write)
     os.dup2(read, sys.stdin.fileno())
 
 
-def _skip_to_answer(stream: io.RawIOBase) -> None:
+def _skip_to_marker(stream: io.RawIOBase) -> None:
     """Discard everything up to and including the output marker."""
-    mark = f"{MARK}\n".encode()
+    mark = f"{OUTPUT_MARKER}\n".encode()
     while (line := stream.readline()) and not line.endswith(mark):
         pass

@@ -15,9 +15,9 @@ from trivet.model.environment import UNATTENDED_SSH, Node
 CONNECT_SECONDS = 5
 LOGIN_SHELL = ("bash", "--login")
 """The shell for nodes that are not reached over SSH."""
-MARK = "--- trivet: the answer begins ---"
+OUTPUT_MARKER = "--- trivet: the answer begins ---"
 """Printed before a command's output, to separate it from the output of a `.bashrc` or a banner."""
-PASSWORD_FOLLOWS = ("-n", "--non-interactive")
+NON_INTERACTIVE_FLAGS = ("-n", "--non-interactive")
 """sudo flags that prevent it from reading a password."""
 SUDO = ("sudo", "ansible.builtin.sudo")
 
@@ -41,7 +41,7 @@ def ssh_command(node: Node, *own: str) -> list[str]:
     return command
 
 
-def login_by_hand(node: Node) -> str:
+def manual_login_command(node: Node) -> str:
     """Return the ssh command that an operator can type to log in to a node."""
     return shlex.join(["ssh", *_options(node), node.login])
 
@@ -59,7 +59,7 @@ def _options(node: Node, *more: str) -> list[str]:
     return options
 
 
-def escalation(node: Node) -> list[str]:
+def become_argv(node: Node) -> list[str]:
     """Return the sudo argv that runs a command as root; an empty list if the login user is root."""
     variables = node.variables
     if variables.get("ansible_user", "root") == "root":
@@ -70,19 +70,19 @@ def escalation(node: Node) -> list[str]:
             f"{node.name}: Trivet can only become root with sudo, but the inventory has {method} and {user}"
         )
     flags = shlex.split(str(variables.get("ansible_become_flags") or "-H -S -n"))
-    if password_of(node):
-        flags = [*(flag for flag in flags if flag not in PASSWORD_FOLLOWS), "-k", "-S", "-p", ""]
+    if become_password(node):
+        flags = [*(flag for flag in flags if flag not in NON_INTERACTIVE_FLAGS), "-k", "-S", "-p", ""]
     return [str(variables.get("ansible_become_exe") or "sudo"), *flags, "-u", "root", "--"]
 
 
-def password_of(node: Node) -> str:
+def become_password(node: Node) -> str:
     """Return the sudo password, or "" if the inventory has none."""
     return str(node.variables.get("ansible_become_password") or "")
 
 
 def as_root(node: Node, command: Sequence[str]) -> str:
     """Return a shell line that prints the output marker and then runs a command as root."""
-    return marked(as_root_line(node, command, terminal=False))
+    return with_marker(as_root_line(node, command, terminal=False))
 
 
 def as_root_line(node: Node, command: Sequence[str], *, terminal: bool) -> str:
@@ -92,34 +92,34 @@ def as_root_line(node: Node, command: Sequence[str], *, terminal: bool) -> str:
         terminal: Whether sudo can prompt on a terminal. Otherwise stdin must start with :func:`stdin_preamble`,
             which is skipped whether or not sudo consumes the password.
     """
-    become = escalation(node)
+    become = become_argv(node)
     if become and terminal:
         return shlex.join([become[0], "-H", "-u", "root", "--", *command])
-    if preface(node):
-        skip = f'while IFS= read -r line && [ "$line" != {shlex.quote(MARK)} ]; do :; done; exec "$@"'
+    if stdin_preamble(node):
+        skip = f'while IFS= read -r line && [ "$line" != {shlex.quote(OUTPUT_MARKER)} ]; do :; done; exec "$@"'
         return shlex.join([*become, "/bin/sh", "-c", skip, "sh", *command])
     return shlex.join([*become, *command])
 
 
-def preface(node: Node) -> bytes:
+def stdin_preamble(node: Node) -> bytes:
     """Return the bytes to send before a command's input: the sudo password, if any, followed by the marker."""
     if node.door is not None:
-        return preface(node.door.machine) if node.door.machine else b""
-    password = password_of(node) if escalation(node) else ""
-    return f"{password}\n{MARK}\n".encode() if password else b""
+        return stdin_preamble(node.door.machine) if node.door.machine else b""
+    password = become_password(node) if become_argv(node) else ""
+    return f"{password}\n{OUTPUT_MARKER}\n".encode() if password else b""
 
 
-def marked(line: str) -> str:
+def with_marker(line: str) -> str:
     """Prefix a shell line with a command that prints the output marker."""
-    return f"echo {shlex.quote(MARK)}; exec {line}"
+    return f"echo {shlex.quote(OUTPUT_MARKER)}; exec {line}"
 
 
-def answer_in(said: str) -> str:
+def strip_banner(output: str) -> str:
     """Return the output after the marker, or all of it if there is no marker."""
-    before, mark, after = said.partition(f"{MARK}\n")
+    before, mark, after = output.partition(f"{OUTPUT_MARKER}\n")
     return after if mark else before
 
 
-def marked_command(command: Sequence[str]) -> list[str]:
+def argv_with_marker(command: Sequence[str]) -> list[str]:
     """Add the output marker to an argv whose last argument is a shell line."""
-    return [*command[:-1], marked(command[-1])]
+    return [*command[:-1], with_marker(command[-1])]

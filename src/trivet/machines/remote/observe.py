@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from trivet.machines.remote.result import RemoteResult
 from trivet.machines.remote.ssh import Nodes
 from trivet.model.environment import Environment, Node
-from trivet.node.health.desired_state import DesiredState, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, ExpectedNode
 from trivet.node.health.facts import NodeFacts, Unreachable
 from trivet.node.status.assess import HealthReport, assess
 from trivet.node.status.facts import facts_from_dict
@@ -28,11 +28,11 @@ class Observation:
     verdict: HealthReport
 
 
-def expectation_of(environment: Environment) -> DesiredState:
+def desired_state(environment: Environment) -> DesiredState:
     return DesiredState(
         environment=environment.name,
-        nodes=tuple(_expected(environment, node) for node in environment.nodes),
-        web_nodes=tuple(_expected(environment, node) for node in environment.web_nodes),
+        nodes=tuple(_desired_node_state(environment, node) for node in environment.nodes),
+        web_nodes=tuple(_desired_node_state(environment, node) for node in environment.web_nodes),
         gateways=environment.gateways,
         terms=environment.terms,
         label=environment.label,
@@ -42,10 +42,10 @@ def expectation_of(environment: Environment) -> DesiredState:
     )
 
 
-def _expected(environment: Environment, node: Node) -> NodeExpectation:
+def _desired_node_state(environment: Environment, node: Node) -> ExpectedNode:
     # Use `trivet ssh`: the operator may not reach the private address, and the login user is not always root.
     shell = f"trivet ssh {environment.label} {node.name} --machine --"
-    return NodeExpectation(node.name, node.address, in_service=node.in_service, shell=shell)
+    return ExpectedNode(node.name, node.address, in_service=node.in_service, shell=shell)
 
 
 def observe(nodes: Nodes, *, pause_seconds: float = 0.0, heal_from: Node | None = None) -> Observation:
@@ -64,21 +64,21 @@ def observe(nodes: Nodes, *, pause_seconds: float = 0.0, heal_from: Node | None 
         time.sleep(pause_seconds * positions[node.name])
         requested_at = time.time()
         options = ["--without-heal"] if heal_from is not None and node.name != heal_from.name else []
-        result = nodes.asked(node, ["collect", *options], COLLECT_SECONDS)
-        return node.name, _facts(result, requested_at, time.time())
+        result = nodes.run_agent(node, ["collect", *options], COLLECT_SECONDS)
+        return node.name, _parse_facts(result, requested_at, time.time())
 
-    facts = dict(nodes.at_once(collect, environment.machines))
-    return Observation(facts, assess(expectation_of(environment), facts))
+    facts = dict(nodes.in_parallel(collect, environment.machines))
+    return Observation(facts, assess(desired_state(environment), facts))
 
 
-def _facts(result: RemoteResult, asked_at: float, answered_at: float) -> NodeFacts | Unreachable:
+def _parse_facts(result: RemoteResult, requested_at: float, received_at: float) -> NodeFacts | Unreachable:
     if not result.reached:
         return Unreachable(f"SSH: {result.error or 'no response'}")
     try:
         response = json.loads(result.output)
         if not isinstance(response, dict):
             raise TypeError("facts must be a JSON object")
-        return facts_from_dict(response, asked_at=asked_at, answered_at=answered_at)
+        return facts_from_dict(response, asked_at=requested_at, answered_at=received_at)
     except (ValueError, TypeError, KeyError):
         reason = result.reason.splitlines()[-1]
         if re.search(r"trivet-agent: (command )?not found", reason):

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from trivet.node.health.external import silent_end
+from trivet.node.health.external import describe_exit
 
 UNREACHABLE_EXIT_CODE = 255
 
@@ -27,9 +27,9 @@ class RemoteResult:
     @property
     def reason(self) -> str:
         """The reason for a failure; never empty, although SSH prints nothing if a shared connection is lost."""
-        return self.error or (silent_end(self.code) if self.reached else "the connection was lost")
+        return self.error or (describe_exit(self.code) if self.reached else "the connection was lost")
 
     @classmethod
-    def unreached(cls, node: str, why: str) -> RemoteResult:
+    def unreachable(cls, node: str, reason: str) -> RemoteResult:
         """Return the result for an unreachable node."""
-        return cls(node, UNREACHABLE_EXIT_CODE, "", why)
+        return cls(node, UNREACHABLE_EXIT_CODE, "", reason)

@@ -41,16 +41,16 @@ class AgentSession:
             start_new_session=True,
             bufsize=0,
         )
-        self._listens = self._opened(preface)
-        if not self._listens:
+        self._is_open = self._wait_until_ready(preface)
+        if not self._is_open:
             self.close()
 
     @property
-    def listens(self) -> bool:
+    def is_open(self) -> bool:
         """Whether the session accepts requests. False if it was lost, or if the agent does not support sessions."""
-        return self._listens and self._process.poll() is None
+        return self._is_open and self._process.poll() is None
 
-    def ask(self, arguments: Sequence[str], timeout: float) -> RemoteResult | None:
+    def request(self, arguments: Sequence[str], timeout: float) -> RemoteResult | None:
         """Run an agent command. Return None if the request could not be sent.
 
         On timeout, close the session and report the node as unreachable.
@@ -59,26 +59,26 @@ class AgentSession:
             if not self._send(arguments):
                 self.close()
                 return None
-            line = self._line(timeout)
+            line = self._read_message(timeout)
         except BaseException:
             # After Ctrl-C, the next request would otherwise receive the response to this one.
-            self.cut()
+            self.kill()
             self.close()
             raise
         if line is None or "code" not in line:
             # Kill it instead of waiting: client requests may be on hold.
-            self.cut()
+            self.kill()
             self.close()
-            return RemoteResult.unreached(self._node, f"no response within {timeout:.0f} s, or the session was lost")
+            return RemoteResult.unreachable(self._node, f"no response within {timeout:.0f} s, or the session was lost")
         return RemoteResult(self._node, int(line["code"]), json.dumps(line["answer"]), "")
 
-    def cut(self) -> None:
+    def kill(self) -> None:
         """Kill the connection, which fails any pending request. Safe to call from another thread."""
         self._process.kill()
 
     def close(self) -> None:
         """Close the session. Safe to call more than once."""
-        self._listens = False
+        self._is_open = False
         for stream in (self._process.stdin, self._process.stdout):
             if stream is not None:
                 stream.close()
@@ -88,19 +88,19 @@ class AgentSession:
             self._process.kill()
             self._process.wait()
 
-    def _opened(self, preface: bytes) -> bool:
+    def _wait_until_ready(self, preface: bytes) -> bool:
         """Wait for the agent's ready message, skipping any output of the login shell. Return whether it arrived."""
         if self._process.stdin is not None and preface:
             with suppress(OSError):
                 self._process.stdin.write(preface)
         deadline = time.monotonic() + OPEN_SECONDS
-        while (raw_line := self._text(deadline - time.monotonic())) is not None:
-            if (message := _object(raw_line)) is not None:
+        while (raw_line := self._read_line(deadline - time.monotonic())) is not None:
+            if (message := _parse_object(raw_line)) is not None:
                 return message.get("session") == READY
         return False
 
     def _send(self, arguments: Sequence[str]) -> bool:
-        if self._process.stdin is None or not self._listens:
+        if self._process.stdin is None or not self._is_open:
             return False
         try:
             self._process.stdin.write(json.dumps(list(arguments)).encode() + b"\n")
@@ -108,12 +108,12 @@ class AgentSession:
             return False
         return True
 
-    def _line(self, timeout: float) -> dict[str, Any] | None:
+    def _read_message(self, timeout: float) -> dict[str, Any] | None:
         """Read the next line as a JSON object. Return None on timeout or if it is not one."""
-        raw_line = self._text(timeout)
-        return None if raw_line is None else _object(raw_line)
+        raw_line = self._read_line(timeout)
+        return None if raw_line is None else _parse_object(raw_line)
 
-    def _text(self, timeout: float) -> bytes | None:
+    def _read_line(self, timeout: float) -> bytes | None:
         """Read the next line. Return None on timeout or end of output."""
         deadline = time.monotonic() + timeout
         while b"\n" not in self._unread:
@@ -129,7 +129,7 @@ class AgentSession:
         return line
 
 
-def _object(line: bytes) -> dict[str, Any] | None:
+def _parse_object(line: bytes) -> dict[str, Any] | None:
     """Parse a JSON object. Return None for anything else."""
     try:
         parsed = json.loads(line)
@@ -138,7 +138,7 @@ def _object(line: bytes) -> dict[str, Any] | None:
     return parsed if isinstance(parsed, dict) else None
 
 
-class KeptSession:
+class ReconnectingSession:
     """A node's session, reopened on demand at least REOPEN_SECONDS after it fails."""
 
     def __init__(self, open_session: Callable[[], AgentSession]) -> None:
@@ -146,9 +146,9 @@ class KeptSession:
         self._lock = threading.Lock()
         self._session: AgentSession | None = None
         self._not_before = 0.0
-        self._wanted = True
+        self._enabled = True
 
-    def ask(self, arguments: Sequence[str], timeout: float) -> RemoteResult | None:
+    def request(self, arguments: Sequence[str], timeout: float) -> RemoteResult | None:
         """Run an agent command through the session.
 
         Returns:
@@ -158,12 +158,12 @@ class KeptSession:
         if not self._lock.acquire(blocking=False):
             return None
         try:
-            session = self._listening()
+            session = self._ensure_open()
             if session is None:
                 return None
             result = None
             try:
-                result = session.ask(arguments, timeout)
+                result = session.request(arguments, timeout)
             finally:
                 if result is None or not result.reached:
                     self._not_before = time.monotonic() + REOPEN_SECONDS
@@ -175,32 +175,32 @@ class KeptSession:
         """Open the session now, so that the next request does not wait for it."""
         with self._lock:
             self._not_before = 0.0
-            self._listening()
+            self._ensure_open()
 
-    def want(self, wanted: bool) -> None:
+    def set_enabled(self, enabled: bool) -> None:
         """Enable or disable the session. Disable it while the agent or the machine may be replaced."""
         with self._lock:
-            self._wanted = wanted
+            self._enabled = enabled
             self._not_before = 0.0
-            if not wanted and self._session is not None:
+            if not enabled and self._session is not None:
                 self._session.close()
                 self._session = None
 
     def abandon(self) -> None:
         """Disable and kill the session without waiting for another thread's pending request."""
-        self._wanted = False
+        self._enabled = False
         if (session := self._session) is not None:
-            session.cut()
+            session.kill()
 
-    def _listening(self) -> AgentSession | None:
-        if self._session is not None and self._session.listens:
+    def _ensure_open(self) -> AgentSession | None:
+        if self._session is not None and self._session.is_open:
             return self._session
-        if not self._wanted or time.monotonic() < self._not_before:
+        if not self._enabled or time.monotonic() < self._not_before:
             return None
         if self._session is not None:
             self._session.close()
         self._session = self._open_session()
-        if self._session.listens:
+        if self._session.is_open:
             return self._session
         # Each attempt on an unreachable node takes seconds.
         self._not_before = time.monotonic() + REOPEN_SECONDS

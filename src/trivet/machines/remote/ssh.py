@@ -19,13 +19,13 @@ from types import TracebackType
 from typing import IO, Any, TypeVar
 
 from trivet.errors import ChangeHalted, RemoteError
-from trivet.machines.remote.login import answer_in, as_root, marked_command, preface, ssh_command
+from trivet.machines.remote.login import argv_with_marker, as_root, ssh_command, stdin_preamble, strip_banner
 from trivet.machines.remote.result import RemoteResult
-from trivet.machines.remote.session import AgentSession, KeptSession
+from trivet.machines.remote.session import AgentSession, ReconnectingSession
 from trivet.model.environment import Environment, Node
-from trivet.text import lines_of
+from trivet.text import read_lines
 
-Answer = TypeVar("Answer")
+Result = TypeVar("Result")
 
 
 class Nodes:
@@ -36,14 +36,14 @@ class Nodes:
 
     def __init__(self, environment: Environment, _shared: Nodes | None = None) -> None:
         self.environment = environment
-        self._own = _shared is None
+        self._owns_connections = _shared is None
         # Keep it short: a control path is limited to about 100 characters.
-        self._folder: tempfile.TemporaryDirectory[str] = (
-            _shared._folder if _shared else tempfile.TemporaryDirectory(prefix="trivet-ssh-", dir="/tmp")
+        self._socket_directory: tempfile.TemporaryDirectory[str] = (
+            _shared._socket_directory if _shared else tempfile.TemporaryDirectory(prefix="trivet-ssh-", dir="/tmp")
         )
         workers = max(8, len(environment.machines) * 2)
         self._pool: ThreadPoolExecutor = _shared._pool if _shared else ThreadPoolExecutor(max_workers=workers)
-        self._sessions: dict[str, KeptSession] = _shared._sessions if _shared else {}
+        self._sessions: dict[str, ReconnectingSession] = _shared._sessions if _shared else {}
 
     def of(self, environment: Environment) -> Nodes:
         """Return a Nodes for a reloaded environment. It shares these connections and does not close them."""
@@ -55,22 +55,22 @@ class Nodes:
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        if not self._own:
+        if not self._owns_connections:
             return
         if isinstance(error, RemoteError | ChangeHalted) and not error.next_command:
             # Set the default last, after inner handlers had the chance to suggest a more specific command.
             error.next_command = f"trivet status {self.environment.label}"
         self._pool.shutdown(wait=False, cancel_futures=True)
-        for socket in Path(self._folder.name).iterdir():
-            _end(socket)
-        self._folder.cleanup()
+        for socket in Path(self._socket_directory.name).iterdir():
+            _close_master(socket)
+        self._socket_directory.cleanup()
 
-    def hang_up(self, node: Node) -> None:
+    def disconnect(self, node: Node) -> None:
         """Close the connection to a stopped machine, so that the next command opens a new one.
 
         Otherwise it lingers for several seconds, and can fail a command even though the machine is back.
         """
-        _end(self._socket(node))
+        _close_master(self._socket(node))
 
     def run(self, node: Node, command: Sequence[str], timeout: float = 30.0) -> RemoteResult:
         """Run a command on a node. A non-zero exit code is returned, not raised."""
@@ -78,8 +78,8 @@ class Nodes:
 
     def send(self, node: Node, command: Sequence[str], source: Path | str, timeout: float = 60.0) -> RemoteResult:
         """Run a command on a node, with a local file or a string as its stdin."""
-        argv = self._words(node, command)
-        with _input(node, source) as stream:
+        argv = self._build_argv(node, command)
+        with _open_stdin(node, source) as stream:
             try:
                 # In its own session, Ctrl-C does not reach ssh and cannot interrupt a step halfway.
                 completed = subprocess.run(
@@ -93,17 +93,17 @@ class Nodes:
                     start_new_session=True,
                 )
             except subprocess.TimeoutExpired:
-                return RemoteResult.unreached(node.name, f"no response within {timeout:.0f} s")
-        return RemoteResult(node.name, completed.returncode, answer_in(completed.stdout), completed.stderr.strip())
+                return RemoteResult.unreachable(node.name, f"no response within {timeout:.0f} s")
+        return RemoteResult(node.name, completed.returncode, strip_banner(completed.stdout), completed.stderr.strip())
 
     def follow(
-        self, node: Node, command: Sequence[str], line: Callable[[str], None], timeout: float = 3600.0
+        self, node: Node, command: Sequence[str], on_line: Callable[[str], None], timeout: float = 3600.0
     ) -> RemoteResult:
         """Run a command on a node, passing each line of its stderr to ``on_line`` as it arrives."""
-        argv = self._words(node, command)
+        argv = self._build_argv(node, command)
         with (
             tempfile.TemporaryFile("w+") as output,
-            _input(node, "") as stream,
+            _open_stdin(node, "") as stream,
             subprocess.Popen(
                 argv,
                 stdin=stream,
@@ -116,32 +116,32 @@ class Nodes:
             timer.start()
             try:
                 assert process.stderr is not None
-                for text in lines_of(process.stderr):
-                    line(text)
+                for text in read_lines(process.stderr):
+                    on_line(text)
                 code = process.wait()
             finally:
                 timer.cancel()
             output.seek(0)
             if code < 0:
-                return RemoteResult.unreached(node.name, f"no response within {timeout:.0f} s")
-            return RemoteResult(node.name, code, answer_in(output.read()), "")
+                return RemoteResult.unreachable(node.name, f"no response within {timeout:.0f} s")
+            return RemoteResult(node.name, code, strip_banner(output.read()), "")
 
     def run_on(self, nodes: Iterable[Node], command: Sequence[str], timeout: float = 30.0) -> list[RemoteResult]:
         """Run the same command on several nodes in parallel."""
-        return self.at_once(lambda node: self.run(node, command, timeout), nodes)
+        return self.in_parallel(lambda node: self.run(node, command, timeout), nodes)
 
-    def at_once(self, question: Callable[[Node], Answer], nodes: Iterable[Node]) -> list[Answer]:
+    def in_parallel(self, function: Callable[[Node], Result], nodes: Iterable[Node]) -> list[Result]:
         """Call a function for each node in parallel, and return the results in the nodes' order."""
-        return list(self._pool.map(question, list(nodes)))
+        return list(self._pool.map(function, list(nodes)))
 
     def agent(self, node: Node, *arguments: str, timeout: float = 30.0) -> dict[str, Any]:
         """Run ``trivet-agent`` on a node and return its JSON response. Raise a RemoteError on failure."""
-        return self.answer(self.asked(node, arguments, timeout), arguments)
+        return self.parse_response(self.run_agent(node, arguments, timeout), arguments)
 
     def agents(self, nodes: Iterable[Node], *arguments: str, timeout: float = 30.0) -> dict[str, dict[str, Any]]:
         """Like :meth:`agent`, on several nodes in parallel. Return the responses by node name."""
-        results = self.at_once(lambda node: self.asked(node, arguments, timeout), nodes)
-        return {result.node: self.answer(result, arguments) for result in results}
+        results = self.in_parallel(lambda node: self.run_agent(node, arguments, timeout), nodes)
+        return {result.node: self.parse_response(result, arguments) for result in results}
 
     @contextmanager
     def sessions(self, nodes: Iterable[Node], *commands: str, pause_seconds: float = 0.0) -> Iterator[None]:
@@ -158,16 +158,16 @@ class Nodes:
         targets = list(nodes)
         added = [node for node in targets if node.name not in self._sessions]
         for node in added:
-            argv = self._words(node, command)
-            open_session = partial(AgentSession, node.name, argv, preface(node))
-            self._sessions[node.name] = KeptSession(open_session)
+            argv = self._build_argv(node, command)
+            open_session = partial(AgentSession, node.name, argv, stdin_preamble(node))
+            self._sessions[node.name] = ReconnectingSession(open_session)
         positions = {node.name: number for number, node in enumerate(targets)}
 
         def open_one(node: Node) -> None:
             time.sleep(pause_seconds * positions[node.name])
             self._sessions[node.name].open()
 
-        self.at_once(open_one, targets)
+        self.in_parallel(open_one, targets)
         try:
             yield
         except KeyboardInterrupt:
@@ -178,21 +178,21 @@ class Nodes:
         finally:
             for node in added:
                 if session := self._sessions.pop(node.name, None):
-                    session.want(False)
+                    session.set_enabled(False)
 
-    def want_session(self, node: Node, wanted: bool) -> None:
+    def set_session_enabled(self, node: Node, enabled: bool) -> None:
         """Enable or disable a node's session, if it has one. Disable it while its agent or machine is replaced."""
         if node.name in self._sessions:
-            self._sessions[node.name].want(wanted)
+            self._sessions[node.name].set_enabled(enabled)
 
-    def asked(self, node: Node, arguments: Sequence[str], timeout: float = 30.0) -> RemoteResult:
+    def run_agent(self, node: Node, arguments: Sequence[str], timeout: float = 30.0) -> RemoteResult:
         """Run ``trivet-agent`` on a node, through its session if there is one. A failure is returned, not raised."""
         session = self._sessions.get(node.name)
-        result = session.ask(arguments, timeout) if session else None
+        result = session.request(arguments, timeout) if session else None
         return result or self.run(node, ["trivet-agent", *arguments], timeout)
 
     @staticmethod
-    def answer(result: RemoteResult, arguments: Sequence[str]) -> dict[str, Any]:
+    def parse_response(result: RemoteResult, arguments: Sequence[str]) -> dict[str, Any]:
         """Parse the agent's JSON response. Raise a RemoteError if the node was unreachable or the command failed."""
         if not result.reached:
             raise RemoteError(f"{result.node} is unreachable: {result.reason}")
@@ -209,12 +209,12 @@ class Nodes:
             raise RemoteError(f"{command}: the response is not a JSON object: {result.output.strip()[:200]!r}")
         return response
 
-    def _words(self, node: Node, command: Sequence[str]) -> list[str]:
+    def _build_argv(self, node: Node, command: Sequence[str]) -> list[str]:
         """Return the local argv that prints the output marker and runs a command on a node as root."""
         if node.door is None:
             return [*self._connection(node), as_root(node, command)]
         exec_argv = node.door.command(command, terminal=False)
-        return self._words(node.door.machine, exec_argv) if node.door.machine else marked_command(exec_argv)
+        return self._build_argv(node.door.machine, exec_argv) if node.door.machine else argv_with_marker(exec_argv)
 
     def _connection(self, node: Node) -> list[str]:
         path = f"ControlPath={self._socket(node)}"
@@ -225,13 +225,13 @@ class Nodes:
 
     def _socket(self, node: Node) -> Path:
         # Include the address: the id of a removed web node is reused for another machine.
-        return Path(self._folder.name, f"{node.node_id}-{node.address}")
+        return Path(self._socket_directory.name, f"{node.node_id}-{node.address}")
 
 
 @contextmanager
-def _input(node: Node, source: Path | str) -> Iterator[IO[bytes]]:
+def _open_stdin(node: Node, source: Path | str) -> Iterator[IO[bytes]]:
     """Open a command's stdin: the sudo preamble, followed by a file or a string."""
-    preamble = preface(node)
+    preamble = stdin_preamble(node)
     if not preamble and (not source or isinstance(source, Path)):
         with Path(source or os.devnull).open("rb") as stream:
             yield stream
@@ -248,7 +248,7 @@ def _input(node: Node, source: Path | str) -> Iterator[IO[bytes]]:
         yield stream
 
 
-def _end(socket: Path) -> None:
+def _close_master(socket: Path) -> None:
     """Close the master connection at a control path, if there is one."""
     argv = ["ssh", "-o", f"ControlPath={socket}", "-O", "exit", "none"]
     with suppress(subprocess.TimeoutExpired):

@@ -35,14 +35,14 @@ class WebTunnels:
 
     def check(self) -> None:
         """Check that the tunnels can be opened. One node of three may be down, since a change may bring it back."""
-        self._open(missing=len(self._ports) // 2)
+        self._open(allowed_failures=len(self._ports) // 2)
         self.close()
 
     def __enter__(self) -> WebTunnels:
-        self._open(missing=0)
+        self._open(allowed_failures=0)
         return self
 
-    def _open(self, missing: int) -> None:
+    def _open(self, allowed_failures: int) -> None:
         port = self._environment.terms[NGINX_PORT]
         for node in self._environment.nodes:
             forward = f"127.0.0.1:{self._ports[node.name]}:127.0.0.1:{port}"
@@ -63,9 +63,9 @@ class WebTunnels:
         try:
             for name, port in self._ports.items():
                 try:
-                    _wait_open(name, port)
+                    _wait_for_response(name, port)
                 except RemoteError:
-                    if (missing := missing - 1) < 0:
+                    if (allowed_failures := allowed_failures - 1) < 0:
                         raise
         except BaseException:
             self.close()
@@ -90,7 +90,7 @@ def _free_port() -> int:
         return port
 
 
-def _wait_open(name: str, port: int) -> None:
+def _wait_for_response(name: str, port: int) -> None:
     """Wait for an HTTP response. The local port accepts connections even if the node's sshd forbids forwarding."""
     deadline = time.monotonic() + OPEN_SECONDS
     while True:

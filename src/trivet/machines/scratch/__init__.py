@@ -6,6 +6,6 @@ They are used to inspect, verify and sanitize data, and leave no data behind.
 
 from __future__ import annotations
 
-from trivet.machines.scratch.database import EXCHANGE, ScratchDatabase, image_of, scratch_database
+from trivet.machines.scratch.database import EXCHANGE, ScratchDatabase, scratch_database, scratch_image
 
-__all__ = ["EXCHANGE", "ScratchDatabase", "image_of", "scratch_database"]
+__all__ = ["EXCHANGE", "ScratchDatabase", "scratch_database", "scratch_image"]

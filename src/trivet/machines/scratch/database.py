@@ -14,7 +14,7 @@ from typing import IO
 
 from trivet.containers import ephemeral
 from trivet.containers.image import Recipe
-from trivet.containers.shell import started
+from trivet.containers.shell import spawn
 from trivet.errors import GridError
 from trivet.model.package_sources import PackageSource
 from trivet.node.specs import debian
@@ -31,9 +31,9 @@ LOG = "/var/log/mysql/scratch.log"
 COMMAND_SECONDS = 120.0
 START_SECONDS = 600.0
 """Long, because an unprepared backup must replay its redo log first."""
-LEAST_MEMORY_MIB = 512
+MIN_MEMORY_MIB = 512
 POLL_SECONDS = 0.2
-SAID_LINES = 6
+ERROR_LINES = 6
 
 
 class ScratchDatabase:
@@ -52,7 +52,7 @@ class ScratchDatabase:
 
     def run(
         self,
-        words: Sequence[str],
+        argv: Sequence[str],
         *,
         stdin: str | IO[bytes] = "",
         stdout: IO[bytes] | None = None,
@@ -61,7 +61,7 @@ class ScratchDatabase:
         """Run a command as root in the container. Return its output, unless ``stdout`` redirects it to a file."""
         try:
             completed = subprocess.run(
-                self._command(words),
+                self._command(argv),
                 input=stdin.encode() if isinstance(stdin, str) else None,
                 stdin=None if isinstance(stdin, str) else stdin,
                 stdout=stdout or subprocess.PIPE,
@@ -71,21 +71,21 @@ class ScratchDatabase:
                 check=False,
             )
         except subprocess.TimeoutExpired as error:
-            raise GridError(f"`{shlex.join(words)}` timed out after {timeout:.0f} s") from error
-        _need(completed.returncode, words, completed.stderr or completed.stdout or b"")
+            raise GridError(f"`{shlex.join(argv)}` timed out after {timeout:.0f} s") from error
+        _raise_on_failure(completed.returncode, argv, completed.stderr or completed.stdout or b"")
         return (completed.stdout or b"").decode(errors="replace")
 
     @contextmanager
     def stream(
         self,
-        words: Sequence[str],
+        argv: Sequence[str],
         *,
         stdin: int | IO[bytes] = subprocess.DEVNULL,
         stdout: int | IO[bytes] = subprocess.PIPE,
     ) -> Iterator[subprocess.Popen[bytes]]:
         """Start a command as root in the container. When the context ends, close its stdin and wait for it."""
         with tempfile.TemporaryFile() as stderr:
-            with started(self._command(words), stdin=stdin, stdout=stdout, stderr=stderr) as process:
+            with spawn(self._command(argv), stdin=stdin, stdout=stdout, stderr=stderr) as process:
                 try:
                     yield process
                     if process.stdin is not None:
@@ -95,7 +95,7 @@ class ScratchDatabase:
                     process.wait()
                 code = process.wait()
             stderr.seek(0)
-            _need(code, words, stderr.read())
+            _raise_on_failure(code, argv, stderr.read())
 
     def sql(self, statement: str, database: str = "", *, timeout: float = COMMAND_SECONDS) -> str:
         """Run SQL statements and return the rows in the tab-separated, escaped format of ``mariadb --batch``.
@@ -114,7 +114,7 @@ class ScratchDatabase:
         deadline = time.monotonic() + timeout
         while not self._succeeds("mariadb-admin", "ping"):
             if time.monotonic() > deadline or not self._succeeds("kill", "-0", pid):
-                log_tail = self.run(["tail", "-n", str(SAID_LINES), LOG])
+                log_tail = self.run(["tail", "-n", str(ERROR_LINES), LOG])
                 raise GridError("the scratch database did not start: " + " / ".join(log_tail.strip().splitlines()))
             time.sleep(POLL_SECONDS)
 
@@ -151,17 +151,17 @@ class ScratchDatabase:
             return False
         return True
 
-    def _command(self, words: Sequence[str]) -> list[str]:
-        return ["incus", "exec", "--force-noninteractive", self._name, "--", *words]
+    def _command(self, argv: Sequence[str]) -> list[str]:
+        return ["incus", "exec", "--force-noninteractive", self._name, "--", *argv]
 
 
-def _need(code: int, words: Sequence[str], said: bytes) -> None:
+def _raise_on_failure(code: int, argv: Sequence[str], output: bytes) -> None:
     if code != 0:
-        lines = said.decode(errors="replace").strip().splitlines()[-SAID_LINES:]
-        raise GridError(f"`{shlex.join(words)}` failed with exit code {code}: " + " / ".join(lines))
+        lines = output.decode(errors="replace").strip().splitlines()[-ERROR_LINES:]
+        raise GridError(f"`{shlex.join(argv)}` failed with exit code {code}: " + " / ".join(lines))
 
 
-def image_of(release: str, source: PackageSource | None = None) -> Recipe:
+def scratch_image(release: str, source: PackageSource | None = None) -> Recipe:
     """Return the image recipe for a scratch database.
 
     Args:
@@ -172,7 +172,7 @@ def image_of(release: str, source: PackageSource | None = None) -> Recipe:
     return Recipe(f"scratch-{release}", tuple(sorted(PACKAGES)), commands, release=release, package_sources=sources)
 
 
-IMAGE = image_of(debian.DEFAULT.name)
+IMAGE = scratch_image(debian.DEFAULT.name)
 
 
 @contextmanager
@@ -192,7 +192,7 @@ def scratch_database(
         label: Identifies the container's purpose in Incus.
         image: Must include everything in :data:`IMAGE`.
     """
-    memory_mib = max(memory_mib, LEAST_MEMORY_MIB)
+    memory_mib = max(memory_mib, MIN_MEMORY_MIB)
     with ephemeral.container(
         SERVERS, image, label=label, folders={}, with_network=network, memory_mib=memory_mib, progress=progress
     ) as name:

@@ -8,14 +8,14 @@ import os
 import sys
 from collections.abc import Sequence
 
-from trivet.node.agent.commands import answer
+from trivet.node.agent.commands import dispatch
 from trivet.node.specs import magento
 
-DONE_WITHOUT = {"serve": ("ssl",), "heal": ("_hashlib",)}
+BLOCKED_IMPORTS = {"serve": ("ssl",), "heal": ("_hashlib",)}
 """OpenSSL modules that the daemons must not load, which saves 4 MiB per process. ``asyncio`` works without TLS, and
 ``hashlib`` and ``hmac`` fall back to Python's built-in SHA-256."""
 
-OWN_UMASK = ("heal", "backup")
+KEEP_UMASK = ("heal", "backup")
 """Commands that keep the umask of their systemd unit. All others use 022, because other accounts read their files
 and root's shell may have any umask."""
 
@@ -26,12 +26,12 @@ def main(arguments: Sequence[str] | None = None) -> int:
         from trivet.node.magento.main import main as run_recipe
 
         return run_recipe(argv[1:])
-    for name in DONE_WITHOUT.get(next(iter(argv), ""), ()):
+    for name in BLOCKED_IMPORTS.get(next(iter(argv), ""), ()):
         sys.modules.setdefault(name, None)  # type: ignore[arg-type]  # Makes the import fail.
-    if next(iter(argv), "") not in OWN_UMASK:
+    if next(iter(argv), "") not in KEEP_UMASK:
         os.umask(0o022)
     try:
-        code, response = answer(argv)
+        code, response = dispatch(argv)
     except KeyboardInterrupt:
         return 130
     print(json.dumps(response))

@@ -19,26 +19,26 @@ from trivet.node.agent.events import EVENTS_DIRECTORY, EventJournal
 from trivet.node.agent.symptoms import REPAIRS
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.common.repair import Act
-from trivet.node.common.symptom import KILL, START, Remedy
+from trivet.node.common.repair import RepairFunction
+from trivet.node.common.symptom import KILL, START, RepairAction
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import instance
 from trivet.node.specs.application import UNIT
 
 SYSTEMD_SECONDS = 60.0
-SERVING_SECONDS = 100.0
+ACTIVE_TIMEOUT_SECONDS = 100.0
 """How long to wait for a restarted unit, so that the next node does not restart its unit at the same time."""
 POLL_SECONDS = 1.0
-KEEPS_ITS_CHILDREN = ("glusterd",)
+KILL_MAIN_ONLY = ("glusterd",)
 """Units of which only the main process is killed: bricks must outlive the management daemon."""
-WANTED = Path("/etc/systemd/system/multi-user.target.wants")
-INSTALLED = Path("/usr/lib/systemd/system")
+ENABLED_UNITS = Path("/etc/systemd/system/multi-user.target.wants")
+INSTALLED_UNITS = Path("/usr/lib/systemd/system")
 PHP_FPM = "php-fpm"
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
     repair = subparsers.add_parser("repair", help="run one repair action on behalf of an operator")
-    repair.add_argument("kind", choices=tuple(ACTS))
+    repair.add_argument("kind", choices=tuple(ACTIONS))
     repair.add_argument("arguments", nargs="*")
     repair.add_argument("--owner", required=True, help="who requests the repair (recorded)")
     repair.set_defaults(run=run_repair)
@@ -46,17 +46,17 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 
 def run_repair(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     node = NodeConfig.from_mapping(config)
-    summary = perform(Remedy(args.kind, tuple(args.arguments)), node, config)
+    summary = perform(RepairAction(args.kind, tuple(args.arguments)), node, config)
     EventJournal(EVENTS_DIRECTORY).append(node.name, "repaired", text=summary, by=args.owner)
     return {"node": node.name, "did": summary}
 
 
-def perform(remedy: Remedy, config: NodeConfig, data: Mapping[str, Any]) -> str:
+def perform(remedy: RepairAction, config: NodeConfig, data: Mapping[str, Any]) -> str:
     """Run a repair action. ``data`` is the content of ``node.json``."""
-    return ACTS[remedy.kind](remedy.arguments, config, data)
+    return ACTIONS[remedy.kind](remedy.arguments, config, data)
 
 
-def service(unit: str) -> str:
+def full_unit_name(unit: str) -> str:
     """Return the full unit name. For PHP-FPM it is the active instance's unit, or the versioned one.
 
     After a PHP upgrade two versions are installed. The enabled one is used, or the newest if none is enabled.
@@ -65,18 +65,18 @@ def service(unit: str) -> str:
         return f"{unit}.service"
     if (name := instance.current()) is not None:
         return f"{UNIT}{name}.service"
-    for directory in (WANTED, INSTALLED):
+    for directory in (ENABLED_UNITS, INSTALLED_UNITS):
         if unit_names := [path.name for path in directory.glob("php*-fpm.service")]:
             return max(unit_names, key=lambda name: [int(number) for number in re.findall(r"\d+", name)])
     raise AgentError("PHP-FPM is not installed on this machine")
 
 
-def _systemctl(verb: str, *words: str) -> None:
-    run_command(["systemctl", verb, *words], SYSTEMD_SECONDS)
+def _systemctl(action: str, *words: str) -> None:
+    run_command(["systemctl", action, *words], SYSTEMD_SECONDS)
 
 
 def _start(units: Sequence[str], _config: NodeConfig, _data: Mapping[str, Any]) -> str:
-    names = [service(unit) for unit in units]
+    names = [full_unit_name(unit) for unit in units]
     for name in names:
         # Reset systemd's start limit: the agent limits the attempts now. This fails for a unit that systemd has
         # unloaded, such as a stopped and disabled one.
@@ -89,26 +89,26 @@ def _start(units: Sequence[str], _config: NodeConfig, _data: Mapping[str, Any]) 
 def _kill(units: Sequence[str], _config: NodeConfig, _data: Mapping[str, Any]) -> str:
     """Kill and restart hung units. A stopped process ignores SIGTERM, and MariaDB's unit never sends SIGKILL."""
     for unit in units:
-        kill_target = "main" if unit in KEEPS_ITS_CHILDREN else "all"
+        kill_target = "main" if unit in KILL_MAIN_ONLY else "all"
         # The process may have exited already.
         with contextlib.suppress(AgentError):
-            _systemctl("kill", "--signal=SIGKILL", f"--kill-whom={kill_target}", service(unit))
-    names = [service(unit) for unit in units]
+            _systemctl("kill", "--signal=SIGKILL", f"--kill-whom={kill_target}", full_unit_name(unit))
+    names = [full_unit_name(unit) for unit in units]
     _systemctl("restart", "--no-block", *names)
     return f"killed {', '.join(units)}; restarted {', '.join(names)}; {_wait_active(names)}"
 
 
 def _wait_active(names: Sequence[str]) -> str:
-    deadline = time.monotonic() + SERVING_SECONDS
+    deadline = time.monotonic() + ACTIVE_TIMEOUT_SECONDS
     while time.monotonic() < deadline:
         with contextlib.suppress(AgentError):
             _systemctl("is-active", "--quiet", *names)
             return "active again"
         time.sleep(POLL_SECONDS)
-    return f"not active yet after {SERVING_SECONDS:.0f} s"
+    return f"not active yet after {ACTIVE_TIMEOUT_SECONDS:.0f} s"
 
 
-ACTS: dict[str, Act] = {
+ACTIONS: dict[str, RepairFunction] = {
     START: _start,
     KILL: _kill,
     **{name: act for repair in REPAIRS.values() for name, act in repair.acts.items()},

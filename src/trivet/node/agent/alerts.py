@@ -11,12 +11,12 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import Any
 
-from trivet.node.agent.receivers import FAILURES, Alert, Receiver
-from trivet.node.agent.repair import News, Notice, Policy
+from trivet.node.agent.receivers import DELIVERY_ERRORS, Alert, Receiver
+from trivet.node.agent.repair import IncidentEvent, Notice, Policy
 from trivet.node.common.symptom import Symptom
 from trivet.node.specs.host import HEAL_FILE
 
-PAUSES_SECONDS = (5.0, 30.0)
+RETRY_DELAYS_SECONDS = (5.0, 30.0)
 """Delays between delivery attempts to an item of ``Alerts.receivers``."""
 
 
@@ -33,7 +33,7 @@ class Alerts:
     def send(self, alert: Alert) -> list[str]:
         """Send an alert to every matching destination, and return the error messages."""
         matching = [item for item in self.receivers if alert["escalated"] or not item.escalated_only]
-        return [error for _, error in self.sent(alert, matching, PAUSES_SECONDS) if error]
+        return [error for _, error in self.sent(alert, matching, RETRY_DELAYS_SECONDS) if error]
 
     def sent(self, alert: Alert, receivers: Sequence[Receiver], pauses: Sequence[float]) -> list[tuple[str, str]]:
         """Send to the command, the webhook and ``receivers`` in parallel. Return (name, error) for each."""
@@ -42,28 +42,30 @@ class Alerts:
         deliveries = [*((item, ()) for item in unretried), *((item, pauses) for item in receivers)]
         with ThreadPoolExecutor(len(deliveries) or 1) as pool:
             return list(
-                pool.map(lambda delivery: (delivery[0].name, _tried(delivery[0], alert, delivery[1])), deliveries)
+                pool.map(
+                    lambda delivery: (delivery[0].name, _send_with_retries(delivery[0], alert, delivery[1])), deliveries
+                )
             )
 
 
-def _tried(receiver: Receiver, alert: Alert, pauses: Sequence[float]) -> str:
+def _send_with_retries(receiver: Receiver, alert: Alert, pauses: Sequence[float]) -> str:
     """Return the error of the last attempt, or an empty string on success."""
     try:
         receiver.send(alert)
-    except FAILURES as error:
+    except DELIVERY_ERRORS as error:
         if not pauses:
             return str(error)
         time.sleep(pauses[0])
-        return _tried(receiver, alert, pauses[1:])
+        return _send_with_retries(receiver, alert, pauses[1:])
     return ""
 
 
-def alert_of(environment: str, node: str, notice: Notice) -> dict[str, Any]:
+def build_alert(environment: str, node: str, notice: Notice) -> dict[str, Any]:
     symptom = notice.symptom
     unrepairable = symptom.remedy is None and not symptom.waits
     scope = "cluster" if symptom.cluster_wide else node
-    human_needed = notice.news is News.GAVE_UP or (notice.news is News.NOTICED and unrepairable)
-    was_escalated = notice.news is News.RESOLVED and (unrepairable or notice.attempts >= Policy().attempts)
+    human_needed = notice.news is IncidentEvent.GAVE_UP or (notice.news is IncidentEvent.NOTICED and unrepairable)
+    was_escalated = notice.news is IncidentEvent.RESOLVED and (unrepairable or notice.attempts >= Policy().attempts)
     return {
         "incident": f"{environment}/{scope}/{symptom.key}",
         "state": str(notice.news),
@@ -80,7 +82,7 @@ def alert_of(environment: str, node: str, notice: Notice) -> dict[str, Any]:
     }
 
 
-def alerts_from(settings: Mapping[str, Any]) -> Alerts:
+def parse_alerts(settings: Mapping[str, Any]) -> Alerts:
     """Parse the alert destinations in ``heal.json``. Raise ``ValueError`` for an invalid one."""
     command: Sequence[Any] = settings.get("alert_command") or ()
     webhook = str(settings.get("alert_webhook") or "")
@@ -102,18 +104,20 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 
 def run_send(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     """Forward an escalated alert or its resolution, and return the result for each receiver."""
-    return _sent(args.alert, PAUSES_SECONDS)
+    return _send_to_all(args.alert, RETRY_DELAYS_SECONDS)
 
 
 def run_test(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Send a test alert that is not escalated, and return the result for each receiver."""
     reason = "this is a test alert; nothing is wrong"
     symptom = Symptom(service="host", subject="alerts", problem="test", reason=reason, looks=1, waits=True)
-    alert = alert_of(config["environment"], config["name"], Notice(News.NOTICED, symptom, 0.0, 0, alert=True))
-    return _sent(alert, ())
+    alert = build_alert(
+        config["environment"], config["name"], Notice(IncidentEvent.NOTICED, symptom, 0.0, 0, alert=True)
+    )
+    return _send_to_all(alert, ())
 
 
-def _sent(alert: Alert, pauses: Sequence[float]) -> dict[str, Any]:
-    alerts = alerts_from(json.loads(HEAL_FILE.default.read_text(encoding="utf-8")))
+def _send_to_all(alert: Alert, pauses: Sequence[float]) -> dict[str, Any]:
+    alerts = parse_alerts(json.loads(HEAL_FILE.default.read_text(encoding="utf-8")))
     results = alerts.sent(alert, alerts.receivers, pauses)
     return {"sent": [{"receiver": name, "error": error} for name, error in results]}

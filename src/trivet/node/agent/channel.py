@@ -26,20 +26,20 @@ from trivet.node.specs import host
 
 PORT = host.AGENT_CHANNEL_PORT.default
 CONNECT_SECONDS = 1.0
-ANSWER_SECONDS = 8.0
+RESPONSE_TIMEOUT_SECONDS = 8.0
 """Long enough for a request that triggers a fact collection."""
-LARGEST_BYTES = 1024 * 1024
-CONNECTIONS = 8
-SHORTEST_SECRET = 16
-PAUSE_SECONDS = 0.5
+MAX_MESSAGE_BYTES = 1024 * 1024
+MAX_CONNECTIONS = 8
+MIN_SECRET_LENGTH = 16
+ACCEPT_RETRY_SECONDS = 0.5
 
-Answers = Callable[[str, str, Mapping[str, Any]], Any]
+RequestHandler = Callable[[str, str, Mapping[str, Any]], Any]
 """Called with the sender's name, the request name and its arguments. Raises ``AgentError`` to reject the request."""
 
 log = logging.getLogger(__name__)
 
 
-class Untrusted(RuntimeError):
+class UntrustedMessage(RuntimeError):
     """A message failed authentication, or does not match the request."""
 
 
@@ -47,8 +47,8 @@ class Channel:
     """This node's end of the channel."""
 
     def __init__(self, config: NodeConfig, secret: str, port: int = PORT) -> None:
-        if len(secret) < SHORTEST_SECRET:
-            raise ValueError(f"the agent channel secret must have at least {SHORTEST_SECRET} characters")
+        if len(secret) < MIN_SECRET_LENGTH:
+            raise ValueError(f"the agent channel secret must have at least {MIN_SECRET_LENGTH} characters")
         self._config = config
         self._secret = secret.encode()
         self._port = port
@@ -64,82 +64,82 @@ class Channel:
             # Bind to the node address, by which the peer identifies this node. It may also have gateway addresses.
             remote, local = (member.address, self._port), (self._config.address, 0)
             with socket.create_connection(remote, CONNECT_SECONDS, local) as connection:
-                connection.settimeout(ANSWER_SECONDS)
+                connection.settimeout(RESPONSE_TIMEOUT_SECONDS)
                 stream = connection.makefile("rb")
-                greeting = json.loads(_line(stream))
+                greeting = json.loads(_read_line(stream))
                 nonce = secrets.token_hex(16)
                 request = {"from": self._config.name, "to": member.name, "ask": question, "with": arguments}
                 self._send(connection, {**request, "nonce": nonce, "challenge": str(greeting["challenge"])})
-                response = self._open(_line(stream))
+                response = self._verify(_read_line(stream))
         except (OSError, ValueError, KeyError, TypeError) as error:
             raise AgentError(f"the agent of {member.name} is not responding: {error}") from error
         if (response.get("from"), response.get("to"), response.get("nonce")) != (member.name, self._config.name, nonce):
-            raise Untrusted(f"{member.address} sent a response that does not match the request")
+            raise UntrustedMessage(f"{member.address} sent a response that does not match the request")
         if "error" in response:
             raise AgentError(f"{member.name}: {response['error']}")
         return response.get("answer")
 
-    def serve(self, listener: socket.socket, answers: Answers) -> None:
+    def serve(self, listener: socket.socket, handler: RequestHandler) -> None:
         """Serve requests until the listener is closed. Connections above the limit are dropped."""
-        slots = threading.BoundedSemaphore(CONNECTIONS)
+        slots = threading.BoundedSemaphore(MAX_CONNECTIONS)
         while True:
             try:
                 connection, (address, _port) = listener.accept()
             except OSError:
-                if listener.fileno() < 0 or not _listens(listener):
+                if listener.fileno() < 0 or not _is_listening(listener):
                     return
-                time.sleep(PAUSE_SECONDS)  # Temporarily out of file descriptors.
+                time.sleep(ACCEPT_RETRY_SECONDS)  # Temporarily out of file descriptors.
                 continue
             if not slots.acquire(blocking=False):
                 connection.close()
                 continue
-            arguments = (connection, address, answers, slots)
+            arguments = (connection, address, handler, slots)
             threading.Thread(target=self._serve_one, args=arguments, daemon=True).start()
 
     def _serve_one(
-        self, connection: socket.socket, address: str, answers: Answers, places: threading.BoundedSemaphore
+        self, connection: socket.socket, address: str, handler: RequestHandler, slots: threading.BoundedSemaphore
     ) -> None:
         try:
             with connection:
-                self._answer(connection, address, answers)
-        except Untrusted as error:
+                self._respond(connection, address, handler)
+        except UntrustedMessage as error:
             # Send no response, so that a client without the secret learns nothing.
             log.warning("%s: %s", address, error)
         except (OSError, ValueError, KeyError, TypeError) as error:
             log.info("%s: %s", address, error)
         finally:
-            places.release()
+            slots.release()
 
-    def _answer(self, connection: socket.socket, address: str, answers: Answers) -> None:
-        connection.settimeout(ANSWER_SECONDS)
+    def _respond(self, connection: socket.socket, address: str, handler: RequestHandler) -> None:
+        connection.settimeout(RESPONSE_TIMEOUT_SECONDS)
         challenge = secrets.token_hex(16)
         connection.sendall(json.dumps({"challenge": challenge}).encode() + b"\n")
-        request = self._open(_line(connection.makefile("rb")))
-        sender = self._asker(request, address, challenge)
+        request = self._verify(_read_line(connection.makefile("rb")))
+        sender = self._authenticate(request, address, challenge)
         response: dict[str, Any] = {"from": self._config.name, "to": sender, "nonce": request["nonce"]}
         try:
-            response["answer"] = answers(sender, str(request["ask"]), dict(request["with"]))
+            response["answer"] = handler(sender, str(request["ask"]), dict(request["with"]))
         except RuntimeError as error:
             response["error"] = str(error)
         self._send(connection, response)
 
-    def _asker(self, asked: Mapping[str, Any], address: str, challenge: str) -> str:
+    def _authenticate(self, request: Mapping[str, Any], address: str, challenge: str) -> str:
         """Return the sender's name. Raise ``UntrustedMessage`` for a wrong source or recipient, or a replay."""
-        name = str(asked.get("from"))
+        name = str(request.get("from"))
         addresses = {member.name: member.address for member in self._config.members}
         if addresses.get(name) != address:
-            raise Untrusted(f"a request from {name} did not come from that node's address")
-        if asked.get("to") != self._config.name:
-            raise Untrusted(f"a request from {name} is addressed to {asked.get('to')}")
-        if not hmac.compare_digest(str(asked.get("challenge")), challenge):
-            raise Untrusted(f"a request from {name} has an outdated challenge")
+            raise UntrustedMessage(f"a request from {name} did not come from that node's address")
+        if request.get("to") != self._config.name:
+            raise UntrustedMessage(f"a request from {name} is addressed to {request.get('to')}")
+        if not hmac.compare_digest(str(request.get("challenge")), challenge):
+            raise UntrustedMessage(f"a request from {name} has an outdated challenge")
         return name
 
     def _send(self, connection: socket.socket, message: Mapping[str, Any]) -> None:
         body = json.dumps(message, default=str).encode()
         connection.sendall(self._sign(body) + b" " + body + b"\n")
 
-    def _open(self, line: bytes) -> dict[str, Any]:
+    def _verify(self, line: bytes) -> dict[str, Any]:
         """Verify a message's signature, and return its content.
 
         Raises:
@@ -148,7 +148,7 @@ class Channel:
         """
         signature, _, body = line.rstrip(b"\n").partition(b" ")
         if not hmac.compare_digest(signature, self._sign(body)):
-            raise Untrusted("the message is not signed with this environment's secret")
+            raise UntrustedMessage("the message is not signed with this environment's secret")
         message = json.loads(body)
         if not isinstance(message, dict):
             raise ValueError("the message is not a JSON object")
@@ -158,19 +158,19 @@ class Channel:
         return hmac.new(self._secret, body, hashlib.sha256).hexdigest().encode()
 
 
-def _line(stream: Any) -> bytes:
+def _read_line(stream: Any) -> bytes:
     """Read one line. Raise ``ValueError`` if it is incomplete."""
-    line: bytes = stream.readline(LARGEST_BYTES)
+    line: bytes = stream.readline(MAX_MESSAGE_BYTES)
     if not line.endswith(b"\n"):
         raise ValueError("the connection was closed")
     return line
 
 
-def _listens(listener: socket.socket) -> bool:
+def _is_listening(listener: socket.socket) -> bool:
     return bool(listener.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN))
 
 
-def listening(address: str, port: int = PORT) -> socket.socket:
+def create_listener(address: str, port: int = PORT) -> socket.socket:
     """Listen on an address, which need not be assigned to this node yet (IP_FREEBIND)."""
     listener = socket.socket()
     listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)

@@ -18,17 +18,17 @@ from trivet.node.services.proxy.haproxy import CHECK_PORT
 REQUEST_SECONDS = 2.0
 REQUEST_BYTES = 64
 BACKLOG = 256
-REST_SECONDS = 0.5
+ACCEPT_RETRY_SECONDS = 0.5
 """How long to stop accepting connections when no file descriptors are left."""
 
-Replies = Callable[[str], str | Awaitable[str]]
+RequestHandler = Callable[[str], str | Awaitable[str]]
 """Maps a request line to its response."""
 
 
 class CheckPort:
     """Serves one listening socket until closed. Must be created in a running event loop."""
 
-    def __init__(self, listener: socket.socket, replies: Replies) -> None:
+    def __init__(self, listener: socket.socket, replies: RequestHandler) -> None:
         listener.setblocking(False)
         self._listener = listener
         self._replies = replies
@@ -47,17 +47,17 @@ class CheckPort:
             return
         except OSError:
             self._loop.remove_reader(self._listener)
-            self._loop.call_later(REST_SECONDS, self._resume)
+            self._loop.call_later(ACCEPT_RETRY_SECONDS, self._resume)
             return
         connection.setblocking(False)
         line = b""
         with contextlib.suppress(OSError):
             line = connection.recv(REQUEST_BYTES)
-        response = self._replies(_question(line)) if line.endswith(b"\n") else None
+        response = self._replies(_parse_request(line)) if line.endswith(b"\n") else None
         if isinstance(response, str):
             _send(connection, response)
         else:
-            task = self._loop.create_task(self._converse(connection, line, response))
+            task = self._loop.create_task(self._respond_later(connection, line, response))
             self._waiting.add(task)
             task.add_done_callback(self._waiting.discard)
 
@@ -65,36 +65,36 @@ class CheckPort:
         if self._listener.fileno() >= 0:
             self._loop.add_reader(self._listener, self._accept)
 
-    async def _converse(self, connection: socket.socket, line: bytes, said: Awaitable[str] | None) -> None:
+    async def _respond_later(self, connection: socket.socket, line: bytes, response: Awaitable[str] | None) -> None:
         """Handle the slow path: the request is incomplete, or the response must be awaited."""
         with contextlib.closing(connection), contextlib.suppress(OSError, TimeoutError):
             async with asyncio.timeout(REQUEST_SECONDS):
-                while said is None:
+                while response is None:
                     chunk = await self._loop.sock_recv(connection, REQUEST_BYTES)
                     line += chunk
                     if not chunk or len(line) > REQUEST_BYTES:
                         return
                     if b"\n" in line:
-                        answer = self._replies(_question(line))
-                        said = _at_once(answer) if isinstance(answer, str) else answer
-                await self._loop.sock_sendall(connection, f"{await said}\n".encode())
+                        answer = self._replies(_parse_request(line))
+                        response = _as_awaitable(answer) if isinstance(answer, str) else answer
+                await self._loop.sock_sendall(connection, f"{await response}\n".encode())
 
 
-async def _at_once(answer: str) -> str:
+async def _as_awaitable(answer: str) -> str:
     return answer
 
 
-def _question(line: bytes) -> str:
+def _parse_request(line: bytes) -> str:
     return line.partition(b"\n")[0].decode(errors="replace").strip()
 
 
-def _send(connection: socket.socket, said: str) -> None:
+def _send(connection: socket.socket, response: str) -> None:
     # One line always fits into the send buffer of a new connection.
     with contextlib.closing(connection), contextlib.suppress(OSError):
-        connection.send(f"{said}\n".encode())
+        connection.send(f"{response}\n".encode())
 
 
-def listening(address: str, port: int = CHECK_PORT) -> socket.socket:
+def create_listener(address: str, port: int = CHECK_PORT) -> socket.socket:
     """Listen on an address, which need not be assigned to this node yet (IP_FREEBIND)."""
     listener = socket.socket()
     listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)

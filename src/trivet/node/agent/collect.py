@@ -7,8 +7,8 @@ import argparse
 from collections.abc import Mapping
 from typing import Any
 
-from trivet.node.agent.priority import unhurried
-from trivet.node.status.collect import COLLECTORS, OFTEN, collect_node
+from trivet.node.agent.priority import low_priority
+from trivet.node.status.collect import COLLECTORS, FREQUENT_COLLECTORS, collect_node
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
@@ -19,5 +19,5 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 
 def run_collect(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     # Collection starts about a dozen programs, on every node.
-    with unhurried():
-        return collect_node(config, OFTEN if args.without_heal else COLLECTORS)
+    with low_priority():
+        return collect_node(config, FREQUENT_COLLECTORS if args.without_heal else COLLECTORS)

@@ -58,7 +58,7 @@ MODULES = {
 
 def named(command: str) -> str:
     """Map a deprecated command name to the current one."""
-    return deprecated.WORDS.get(command, command)
+    return deprecated.SERVICE_NAMES.get(command, command)
 
 
 def build_parser(command: str | None = None) -> argparse.ArgumentParser:
@@ -74,10 +74,10 @@ def build_parser(command: str | None = None) -> argparse.ArgumentParser:
     return parser
 
 
-def answer(words: Sequence[str]) -> tuple[int, dict[str, Any]]:
+def dispatch(argv: Sequence[str]) -> tuple[int, dict[str, Any]]:
     """Run a command, and return its exit code and response. argparse exits on invalid arguments and ``--help``."""
-    words = [*map(named, words[:1]), *words[1:]]
-    args = build_parser(next(iter(words), None)).parse_args(words)
+    argv = [*map(named, argv[:1]), *argv[1:]]
+    args = build_parser(next(iter(argv), None)).parse_args(argv)
     try:
         config = json.loads(NODE_FILE.read_text(encoding="utf-8"))
         response: dict[str, Any] = args.run(args, config)

@@ -20,7 +20,7 @@ from typing import Any
 
 from trivet.node.common.errors import AgentError
 
-KEPT = 2
+RETAINED_VERSIONS = 2
 """Includes the previous version, which running processes may still use."""
 
 
@@ -34,14 +34,14 @@ def run_compile(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[s
     changed = not target.is_dir()
     if changed:
         compile_archive(Path(sys.argv[0]), target)
-        remove_old(target.parent)
+        remove_old_versions(target.parent)
     return {"compiled": str(target), "changed": changed}
 
 
-def compile_archive(archive: Path, place: Path) -> None:
+def compile_archive(archive: Path, target: Path) -> None:
     """Compile an archive's modules into a directory, which is created atomically."""
-    place.parent.mkdir(mode=0o755, parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory(dir=place.parent) as temporary:
+    target.parent.mkdir(mode=0o755, parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=target.parent) as temporary:
         staged = Path(temporary) / "modules"
         with zipfile.ZipFile(archive) as content:
             content.extractall(staged, [name for name in content.namelist() if name.startswith("trivet/")])
@@ -49,10 +49,10 @@ def compile_archive(archive: Path, place: Path) -> None:
             raise AgentError(f"cannot compile {archive}")
         for source in staged.rglob("*.py"):
             source.unlink()
-        staged.rename(place)
+        staged.rename(target)
 
 
-def remove_old(folder: Path) -> None:
-    versions = sorted(folder.iterdir(), key=lambda path: path.stat().st_mtime, reverse=True)
-    for path in versions[KEPT:]:
+def remove_old_versions(directory: Path) -> None:
+    versions = sorted(directory.iterdir(), key=lambda path: path.stat().st_mtime, reverse=True)
+    for path in versions[RETAINED_VERSIONS:]:
         shutil.rmtree(path, ignore_errors=True)

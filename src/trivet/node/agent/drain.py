@@ -15,15 +15,15 @@ from typing import Any
 from trivet.node.common.drain import Drain
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
-from trivet.node.health.config import DRAIN_DIRECTORY, NodeConfig, given_terms
+from trivet.node.health.config import DRAIN_DIRECTORY, NodeConfig, configured_settings
 from trivet.node.services.parts import parts
 from trivet.node.specs.registry import DRAINABLE, drainable, terms_of
 
 SERVICES = DRAINABLE
 
 
-def selected(service: str, config: Mapping[str, Any]) -> tuple[str, ...]:
-    return drainable(terms_of(given_terms(config))) if service == "all" else (service,)
+def expand_services(service: str, config: Mapping[str, Any]) -> tuple[str, ...]:
+    return drainable(terms_of(configured_settings(config))) if service == "all" else (service,)
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
@@ -40,15 +40,15 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 def run_drain(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     if args.expires <= 0:
         raise AgentError("--expires must be a positive number of seconds")
-    services = selected(args.service, config)
-    _refuse(services, config)
+    services = expand_services(args.service, config)
+    _check_preconditions(services, config)
     flags = FlagFiles(DRAIN_DIRECTORY)
     changed = any(flags.get(service) is None for service in services)
     drained = {service: asdict(flags.set(service, args.owner, args.expires)) for service in services}
     return {"drained": drained, "changed": changed}
 
 
-def _refuse(services: Iterable[str], config: Mapping[str, Any]) -> None:
+def _check_preconditions(services: Iterable[str], config: Mapping[str, Any]) -> None:
     """Raise ``AgentError`` if a service's precondition for draining is not met."""
     preconditions = parts("drain", Drain)
     for service in services:
@@ -58,5 +58,5 @@ def _refuse(services: Iterable[str], config: Mapping[str, Any]) -> None:
 
 def run_undrain(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     flags = FlagFiles(DRAIN_DIRECTORY)
-    cleared = [service for service in selected(args.service, config) if flags.clear(service)]
+    cleared = [service for service in expand_services(args.service, config) if flags.clear(service)]
     return {"undrained": cleared, "changed": bool(cleared)}

@@ -18,9 +18,9 @@ from typing import Any, TextIO
 from trivet.node.specs import host
 
 EVENTS_DIRECTORY = host.EVENTS_DIRECTORY.default
-NEWEST = "events.jsonl"
-LARGEST_BYTES = 1024 * 1024
-KEPT_FILES = 4
+CURRENT_FILE = "events.jsonl"
+MAX_FILE_BYTES = 1024 * 1024
+MAX_ROTATED_FILES = 4
 """Rotated files, not counting the current one."""
 
 Event = dict[str, Any]
@@ -39,10 +39,10 @@ def run_events(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
 class EventJournal:
     """The event files in a directory. Safe for concurrent writers."""
 
-    def __init__(self, directory: Path, largest: int = LARGEST_BYTES, kept: int = KEPT_FILES) -> None:
+    def __init__(self, directory: Path, max_bytes: int = MAX_FILE_BYTES, max_rotated: int = MAX_ROTATED_FILES) -> None:
         self._directory = directory
-        self._largest = largest
-        self._kept = kept
+        self._max_bytes = max_bytes
+        self._max_rotated = max_rotated
 
     def append(self, node: str, kind: str, **values: Any) -> Event:
         """Append an event, and sync it to disk."""
@@ -53,35 +53,35 @@ class EventJournal:
             fcntl.flock(lock, fcntl.LOCK_EX)
             self._rotate()
             with self._file(0).open("a+", encoding="utf-8") as stream:
-                stream.write(("" if _whole(stream) else "\n") + json.dumps(event, default=str) + "\n")
+                stream.write(("" if _ends_with_newline(stream) else "\n") + json.dumps(event, default=str) + "\n")
                 stream.flush()
                 os.fsync(stream.fileno())
         return event
 
     def read(self, since: float = 0.0) -> Iterator[Event]:
         """Yield the events after ``since`` (epoch seconds), oldest first. Skip incomplete lines."""
-        for number in range(self._kept, -1, -1):
+        for number in range(self._max_rotated, -1, -1):
             try:
                 text = self._file(number).read_text(encoding="utf-8", errors="replace")
             except FileNotFoundError:
                 continue
-            yield from (event for row in text.splitlines() if (event := _parsed(row)) and event["at"] > since)
+            yield from (event for row in text.splitlines() if (event := _parse_event(row)) and event["at"] > since)
 
     def _file(self, number: int) -> Path:
-        return self._directory / (NEWEST if number == 0 else f"events.{number}.jsonl")
+        return self._directory / (CURRENT_FILE if number == 0 else f"events.{number}.jsonl")
 
     def _rotate(self) -> None:
         try:
-            if self._file(0).stat().st_size < self._largest:
+            if self._file(0).stat().st_size < self._max_bytes:
                 return
         except FileNotFoundError:
             return
-        for number in range(self._kept, 0, -1):
+        for number in range(self._max_rotated, 0, -1):
             if self._file(number - 1).exists():
                 self._file(number - 1).replace(self._file(number))
 
 
-def _whole(stream: TextIO) -> bool:
+def _ends_with_newline(stream: TextIO) -> bool:
     """Return false if the last line is incomplete, as after a power failure."""
     size = stream.seek(0, os.SEEK_END)
     if size == 0:
@@ -91,7 +91,7 @@ def _whole(stream: TextIO) -> bool:
         return file.read(1) == b"\n"
 
 
-def _parsed(row: str) -> Event | None:
+def _parse_event(row: str) -> Event | None:
     try:
         event = json.loads(row)
     except ValueError:

@@ -14,7 +14,7 @@ from typing import Any
 from trivet.node.agent import lease, units
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
-from trivet.node.common.listed_flags import Config, FlagKind, Listed, look_files
+from trivet.node.common.listed_flags import Config, FlagKind, ListedFlag, list_flag_files
 from trivet.node.health.config import ANNOUNCED_DIRECTORY, DISABLED_UNITS_DIRECTORY, DRAIN_DIRECTORY, PAUSE_DIRECTORY
 from trivet.node.services.parts import parts
 
@@ -33,7 +33,7 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 
 def run_list(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
     """List all flags. ``unknown`` holds the error for each kind that could not be read."""
-    flags, unknown = look(config)
+    flags, unknown = list_flags(config)
     return {
         "flags": [{**asdict(flag), "expired": flag.expired} for flag in flags],
         "unknown": unknown,
@@ -41,9 +41,9 @@ def run_list(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
     }
 
 
-def look(config: Config) -> tuple[list[Listed], dict[str, str]]:
+def list_flags(config: Config) -> tuple[list[ListedFlag], dict[str, str]]:
     """Return the flags of all kinds, and the error for each kind that could not be read."""
-    flags: list[Listed] = []
+    flags: list[ListedFlag] = []
     unknown: dict[str, str] = {}
     for name, kind in KINDS.items():
         try:
@@ -57,21 +57,21 @@ def run_clear(args: argparse.Namespace, config: Config) -> dict[str, Any]:
     """Clear the selected flags. Errors are raised after all other flags have been cleared."""
     if not (args.owner or args.kind or args.all):
         raise AgentError("select flags with --owner OWNER, --kind KIND or --all; `trivet-agent flags list` shows them")
-    flags, unknown = look(config)
+    flags, unknown = list_flags(config)
     selected = [
         flag
         for flag in flags
         if args.owner in (None, flag.owner) and args.kind in (None, flag.kind) and (flag.expired or not args.expired)
     ]
     problems = [f"{kind}: {reason}" for kind, reason in unknown.items() if args.kind in (None, kind)]
-    cleared, failed = undo(selected, config)
+    cleared, failed = clear_flags(selected, config)
     if problems := [*problems, *failed]:
         done = "; ".join(f"{item['kind']} {item['subject']}: {item['did']}" for item in cleared) or "nothing"
         raise AgentError(f"{'; '.join(problems)} (done: {done})")
     return {"cleared": cleared, "changed": bool(cleared)}
 
 
-def undo(flags: list[Listed], config: Config) -> tuple[list[dict[str, str]], list[str]]:
+def clear_flags(flags: list[ListedFlag], config: Config) -> tuple[list[dict[str, str]], list[str]]:
     """Clear flags in order. Return the results and the error messages."""
     cleared, failed = [], []
     for flag in flags:
@@ -86,15 +86,15 @@ def undo(flags: list[Listed], config: Config) -> tuple[list[dict[str, str]], lis
 
 def run_expire(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
     """Clear expired flags. Kinds that cannot be read are left for the next run."""
-    flags, unknown = look(config)
-    cleared, failed = undo([flag for flag in flags if flag.expired], config)
+    flags, unknown = list_flags(config)
+    cleared, failed = clear_flags([flag for flag in flags if flag.expired], config)
     if failed:
         raise AgentError("; ".join(failed))
     return {"cleared": cleared, "unknown": unknown}
 
 
-def look_drains(_config: Config) -> list[Listed]:
-    flags = look_files(FlagFiles(DRAIN_DIRECTORY), "drain", "no proxy sends new work to {} on this node")
+def list_drains(_config: Config) -> list[ListedFlag]:
+    flags = list_flag_files(FlagFiles(DRAIN_DIRECTORY), "drain", "no proxy sends new work to {} on this node")
     gateway_effect = "the health page tells the balancer to send no requests to this node"
     return [replace(flag, what=gateway_effect) if flag.subject == "gateway" else flag for flag in flags]
 
@@ -103,8 +103,8 @@ def undo_drain(service: str, _config: Config) -> str:
     return "undrained" if FlagFiles(DRAIN_DIRECTORY).clear(service) else "already cleared"
 
 
-def look_units(_config: Config) -> list[Listed]:
-    return look_files(FlagFiles(DISABLED_UNITS_DIRECTORY), "unit", "{} is disabled at boot")
+def list_disabled_units(_config: Config) -> list[ListedFlag]:
+    return list_flag_files(FlagFiles(DISABLED_UNITS_DIRECTORY), "unit", "{} is disabled at boot")
 
 
 def undo_unit(unit: str, _config: Config) -> str:
@@ -112,16 +112,16 @@ def undo_unit(unit: str, _config: Config) -> str:
     return "enabled, not started" if units.enable(unit) else "already cleared"
 
 
-def look_pauses(_config: Config) -> list[Listed]:
-    return look_files(FlagFiles(PAUSE_DIRECTORY), "pause", "the {} does not repair this node")
+def list_pauses(_config: Config) -> list[ListedFlag]:
+    return list_flag_files(FlagFiles(PAUSE_DIRECTORY), "pause", "the {} does not repair this node")
 
 
 def undo_pause(name: str, _config: Config) -> str:
     return "repairs resumed" if FlagFiles(PAUSE_DIRECTORY).clear(name) else "already cleared"
 
 
-def look_announcements(_config: Config) -> list[Listed]:
-    return look_files(FlagFiles(ANNOUNCED_DIRECTORY), "announcement", "the {} may return a status other than 200")
+def list_announcements(_config: Config) -> list[ListedFlag]:
+    return list_flag_files(FlagFiles(ANNOUNCED_DIRECTORY), "announcement", "the {} may return a status other than 200")
 
 
 def undo_announcement(name: str, _config: Config) -> str:
@@ -129,10 +129,10 @@ def undo_announcement(name: str, _config: Config) -> str:
 
 
 KINDS: dict[str, FlagKind] = {
-    "drain": FlagKind(look_drains, undo_drain),
-    "unit": FlagKind(look_units, undo_unit),
-    "pause": FlagKind(look_pauses, undo_pause),
-    "announcement": FlagKind(look_announcements, undo_announcement),
+    "drain": FlagKind(list_drains, undo_drain),
+    "unit": FlagKind(list_disabled_units, undo_unit),
+    "pause": FlagKind(list_pauses, undo_pause),
+    "announcement": FlagKind(list_announcements, undo_announcement),
     **{name: kind for kinds in parts("flags", dict).values() for name, kind in kinds.items()},
 }
 """All flag kinds: those of the node, and those that the services declare."""

@@ -27,8 +27,8 @@ from pathlib import Path
 from typing import Any
 
 from trivet.node.agent import actions, liveness
-from trivet.node.agent.alerts import Alerts, alert_of, alerts_from
-from trivet.node.agent.channel import PORT, Channel, Untrusted, listening
+from trivet.node.agent.alerts import Alerts, build_alert, parse_alerts
+from trivet.node.agent.channel import PORT, Channel, UntrustedMessage, create_listener
 from trivet.node.agent.events import EVENTS_DIRECTORY, EventJournal
 from trivet.node.agent.lease import VoteFile
 from trivet.node.agent.repair import (
@@ -38,8 +38,8 @@ from trivet.node.agent.repair import (
     Memory,
     Notice,
     Policy,
+    blocks_repairs,
     decide,
-    keeps_off,
     memory_from_dict,
     memory_to_dict,
 )
@@ -52,7 +52,7 @@ from trivet.node.health import formats
 from trivet.node.health.config import LEASE_FILE, PAUSE_DIRECTORY, PAUSE_FLAG, Member, NodeConfig
 from trivet.node.health.external import NoAnswer
 from trivet.node.health.facts import LeaseMode, NodeFacts
-from trivet.node.health.parallel import together
+from trivet.node.health.parallel import run_parallel
 from trivet.node.services.database import command as galera
 from trivet.node.services.database.election import MemberReport, elect
 from trivet.node.services.database.facts import DatabaseFacts
@@ -66,20 +66,22 @@ LEASE_SECONDS = 180.0
 """Longer than the timeout of any disruptive repair action."""
 LONG_LEASE_SECONDS = galera.START_SECONDS + 60.0
 PEER_SECONDS = 9.0
-FRESH_SECONDS = 10.0
+MAX_FACTS_AGE_SECONDS = 10.0
 """Maximum age of the facts returned to a peer while there is a problem."""
-ROUTINE_LOOKS = 1.5
+MAX_FACTS_AGE_INTERVALS = 1.5
 """Maximum age of a peer's facts while all is healthy, in check intervals. A single check never triggers a repair."""
-RESTLESS_SECONDS = 120.0
+FREQUENT_CHECKS_SECONDS = 120.0
 """How long every check is a full one after a change of state. Longer than any symptom needs to trigger a repair."""
 
 HEAL_REPORT_SECONDS = 300.0
 """Maximum age of the GlusterFS heal report while all is healthy. It is only a fallback: the liveness check detects
 pending entries and disconnected bricks."""
 
-COLLECTED: Collectors = {name: (part.own or part.full, part.facts) for name, part in PARTS.items()}
+FULL_COLLECTORS: Collectors = {name: (part.own or part.full, part.facts) for name, part in PARTS.items()}
 """The healer's collectors. They cover this node only, so the shop's front page is not requested."""
-ROUTINE: Collectors = {name: (part.own or part.often or part.full, part.facts) for name, part in PARTS.items()}
+ROUTINE_COLLECTORS: Collectors = {
+    name: (part.own or part.often or part.full, part.facts) for name, part in PARTS.items()
+}
 """The same collectors without the GlusterFS heal report."""
 
 log = logging.getLogger(__name__)
@@ -103,14 +105,14 @@ class Settings:
                 secret=str(data["secret"]),
                 pulse_seconds=float(data["pulse_seconds"]),
                 look_seconds=float(data["look_seconds"]),
-                alerts=alerts_from(data),
+                alerts=parse_alerts(data),
             )
         except (KeyError, TypeError) as error:
             raise ValueError(f"{SETTINGS_FILE} is invalid: {error!r}") from error
 
 
 @dataclass(frozen=True)
-class Places:
+class HealerPaths:
     """The healer's files and directories."""
 
     events: Path = EVENTS_DIRECTORY
@@ -120,7 +122,7 @@ class Places:
     """In /run, because its timestamps come from the monotonic clock, which restarts at boot."""
 
 
-PLACES = Places()
+DEFAULT_PATHS = HealerPaths()
 
 
 @dataclass(frozen=True)
@@ -144,18 +146,18 @@ class FactCollector:
         self._lock = threading.Lock()
         self._last: OwnFacts | None = None
 
-    def look(self, oldest: float = 0.0, *, heal: bool = False) -> OwnFacts:
+    def look(self, max_age: float = 0.0, *, heal: bool = False) -> OwnFacts:
         """Return facts that are at most ``max_age`` seconds old.
 
         Args:
             heal: Include the GlusterFS heal report if a new collection is needed.
         """
         with self._lock:
-            if self._last is None or self._last.age > oldest:
-                collected = collect_node(self._config, COLLECTED if heal else ROUTINE)
+            if self._last is None or self._last.age > max_age:
+                collected = collect_node(self._config, FULL_COLLECTORS if heal else ROUTINE_COLLECTORS)
                 facts = facts_from_dict(json.loads(json.dumps(collected)))
                 self._last = OwnFacts(
-                    facts, galera.report_of(self._config.name, facts.of(DatabaseFacts)), time.monotonic()
+                    facts, galera.build_report(self._config.name, facts.of(DatabaseFacts)), time.monotonic()
                 )
             return self._last
 
@@ -169,30 +171,30 @@ class Healer:
         data: Mapping[str, Any],
         settings: Settings,
         port: int = PORT,
-        places: Places = PLACES,
+        places: HealerPaths = DEFAULT_PATHS,
     ) -> None:
         self._config = config
         self._port = port
         self._data = data
         self._settings = settings
         self._channel = Channel(config, settings.secret, port)
-        self._looker = FactCollector(config)
+        self._collector = FactCollector(config)
         self._journal = EventJournal(places.events)
         self._pauses = FlagFiles(places.pause)
         self._vote = VoteFile(places.lease)
         self._memory_file = places.memory
         self._policy = Policy()
-        self._memory: Memory = load_memory(places.memory)
-        self._held_back: str | None = None
-        self._acting: threading.Thread | None = None
-        self._looked = float("-inf")
-        self._asked_heal = float("-inf")
-        self._silent: tuple[str, ...] = ()
+        self._memory: Memory = load_incidents(places.memory)
+        self._blocked_reason: str | None = None
+        self._repair_thread: threading.Thread | None = None
+        self._last_check = float("-inf")
+        self._last_heal_report = float("-inf")
+        self._liveness_failures: tuple[str, ...] = ()
         self._runs: Mapping[str, int] = {}
-        self._restless_until = float("-inf")
+        self._frequent_checks_until = float("-inf")
 
     @property
-    def _others(self) -> list[Member]:
+    def _peers(self) -> list[Member]:
         return [member for member in self._config.members if member.name != self._config.name]
 
     def run(self) -> None:
@@ -210,118 +212,123 @@ class Healer:
 
     def listen(self) -> socket.socket:
         """Serve the other agents in a background thread, until the returned listener is closed."""
-        listener = listening(self._config.address, self._port)
+        listener = create_listener(self._config.address, self._port)
         threading.Thread(target=self._channel.serve, args=(listener, self.answer), daemon=True).start()
         return listener
 
     def step(self) -> None:
         """Run a health check if one is due, and start the resulting repairs. Do nothing during a repair."""
-        if self.busy or not self._worth_a_look():
+        if self.busy or not self._is_check_due():
             return
-        self._looked = time.monotonic()
-        before = self._present
+        self._last_check = time.monotonic()
+        before = self._active_incidents
         decision = decide(self.view(), self._memory, time.monotonic(), self._policy)
         self._memory = decision.memory
-        if self._present != before or decision.held_back != self._held_back or decision.actions or decision.notices:
-            self._stir()
-        save_memory(self._memory_file, decision.memory)
-        self._tell(decision)
+        if (
+            self._active_incidents != before
+            or decision.held_back != self._blocked_reason
+            or decision.actions
+            or decision.notices
+        ):
+            self._start_frequent_checks()
+        save_incidents(self._memory_file, decision.memory)
+        self._record_decision(decision)
         if decision.actions:
-            self._acting = threading.Thread(target=self._act, args=(decision.actions,), daemon=True)
-            self._acting.start()
+            self._repair_thread = threading.Thread(target=self._run_actions, args=(decision.actions,), daemon=True)
+            self._repair_thread.start()
 
-    def _worth_a_look(self) -> bool:
+    def _is_check_due(self) -> bool:
         """Return whether a full check is due: by the interval, after a unit restart, or after a recent problem."""
-        failures = liveness.silent(self._config)
-        if failures != self._silent:
-            self._silent = failures
-            self._stir()
-        previous_runs, self._runs = self._runs, liveness.runs(self._config.units)
+        failures = liveness.find_failures(self._config)
+        if failures != self._liveness_failures:
+            self._liveness_failures = failures
+            self._start_frequent_checks()
+        previous_runs, self._runs = self._runs, liveness.start_markers(self._config.units)
         # systemd may restart a crashed unit before the liveness check sees it down.
         restarted = any(self._runs[path] != number for path, number in previous_runs.items() if path in self._runs)
-        has_problem = bool(failures or self._present)
+        has_problem = bool(failures or self._active_incidents)
         now = time.monotonic()
-        due = now - self._looked >= self._settings.look_seconds
-        return due or restarted or (has_problem and now < self._restless_until)
+        due = now - self._last_check >= self._settings.look_seconds
+        return due or restarted or (has_problem and now < self._frequent_checks_until)
 
-    def _heal_report_due(self, *, wrong: bool) -> bool:
+    def _heal_report_due(self, *, has_problem: bool) -> bool:
         """Return whether to request the GlusterFS heal report now, and if so record the time."""
         now = time.monotonic()
-        due = wrong or now - self._asked_heal >= HEAL_REPORT_SECONDS
+        due = has_problem or now - self._last_heal_report >= HEAL_REPORT_SECONDS
         if due:
-            self._asked_heal = now
+            self._last_heal_report = now
         return due
 
-    def _stir(self) -> None:
-        self._restless_until = time.monotonic() + RESTLESS_SECONDS
+    def _start_frequent_checks(self) -> None:
+        self._frequent_checks_until = time.monotonic() + FREQUENT_CHECKS_SECONDS
 
     @property
     def busy(self) -> bool:
-        return self._acting is not None and self._acting.is_alive()
+        return self._repair_thread is not None and self._repair_thread.is_alive()
 
     @property
-    def _present(self) -> frozenset[str]:
+    def _active_incidents(self) -> frozenset[str]:
         """The keys of the incidents that were present at the last check."""
         return frozenset(key for key, incident in self._memory.items() if incident.gone_since is None)
 
     def view(self) -> View:
         """Collect the facts of this node and of the peers that respond."""
-        has_problem = self._silent or self._present
-        max_age = FRESH_SECONDS if has_problem else ROUTINE_LOOKS * self._settings.look_seconds
+        has_problem = self._liveness_failures or self._active_incidents
+        max_age = MAX_FACTS_AGE_SECONDS if has_problem else MAX_FACTS_AGE_INTERVALS * self._settings.look_seconds
         calls: dict[str, Callable[[], tuple[NodeFacts, MemberReport]]] = {
-            f"{self._config.name} requests the facts of {peer.name}": partial(self._peer, peer, max_age)
-            for peer in self._others
+            f"{self._config.name} requests the facts of {peer.name}": partial(self._peer_facts, peer, max_age)
+            for peer in self._peers
         }
         # In parallel: each collection takes seconds while a service hangs.
         own_key = f"{self._config.name} collects its own facts"
-        calls[own_key] = partial(self._itself, heal=self._heal_report_due(wrong=bool(has_problem)))
-        results = together(calls, PEER_SECONDS)
+        calls[own_key] = partial(self._own_facts, heal=self._heal_report_due(has_problem=bool(has_problem)))
+        results = run_parallel(calls, PEER_SECONDS)
         own = results.pop(own_key)
         # On a very slow machine the local collection may time out. Wait for it.
-        facts, report = self._itself(oldest=PEER_SECONDS) if isinstance(own, NoAnswer) else own
+        facts, report = self._own_facts(max_age=PEER_SECONDS) if isinstance(own, NoAnswer) else own
         responses = [result for result in results.values() if not isinstance(result, NoAnswer)]
         reports = {peer_report.node: peer_report for _, peer_report in responses} | {self._config.name: report}
         return View(self._config, facts, {peer.node: peer for peer, _ in responses}, reports)
 
-    def _itself(self, oldest: float = 0.0, *, heal: bool = False) -> tuple[NodeFacts, MemberReport]:
-        collected = self._looker.look(oldest, heal=heal)
+    def _own_facts(self, max_age: float = 0.0, *, heal: bool = False) -> tuple[NodeFacts, MemberReport]:
+        collected = self._collector.look(max_age, heal=heal)
         return collected.facts, collected.report
 
-    def _peer(self, member: Member, oldest: float) -> tuple[NodeFacts, MemberReport]:
+    def _peer_facts(self, member: Member, max_age: float) -> tuple[NodeFacts, MemberReport]:
         """Fetch a peer's facts and election report. Raise ``NoAnswer`` if it fails or is the wrong node."""
         try:
-            response = self._channel.ask(member, "look", oldest=oldest)
+            response = self._channel.ask(member, "look", oldest=max_age)
             facts, report = facts_from_dict(response["facts"]), MemberReport.from_dict(response["report"])
-        except (AgentError, Untrusted, ValueError, TypeError, KeyError) as error:
+        except (AgentError, UntrustedMessage, ValueError, TypeError, KeyError) as error:
             raise NoAnswer(str(error)) from error
         if (facts.node, report.node) != (member.name, member.name):
             raise NoAnswer(f"{member.name} identifies itself as {facts.node}")
         return facts, report
 
-    def answer(self, asker: str, question: str, arguments: Mapping[str, Any]) -> Any:
+    def answer(self, sender: str, request: str, arguments: Mapping[str, Any]) -> Any:
         """Handle another agent's request. Raise ``AgentError`` for an unknown request or a refused vote."""
-        if question == "look":
-            collected = self._looker.look(max(FRESH_SECONDS, float(arguments["oldest"])))
+        if request == "look":
+            collected = self._collector.look(max(MAX_FACTS_AGE_SECONDS, float(arguments["oldest"])))
             report = replace(collected.report, age_seconds=collected.age)
             return {"facts": collected.facts.to_dict(), "report": report.to_dict()}
-        if question == "report":
-            return galera.report(self._config).to_dict()
-        if question == "given vote":
+        if request == "report":
+            return galera.collect_report(self._config).to_dict()
+        if request == "given vote":
             return self._vote.vote()
-        owner = f"{AGENT_OWNER}{asker}"
-        if question == "vote":
+        owner = f"{AGENT_OWNER}{sender}"
+        if request == "vote":
             seconds = min(float(arguments["seconds"]), LONG_LEASE_SECONDS)
             self._refuse_when_paused()
             return self._vote.acquire(owner, str(arguments["purpose"]), seconds, LeaseMode.REPAIR)
-        if question == "return vote":
+        if request == "return vote":
             return self._vote.release(owner)
-        raise AgentError(f"unknown request: {question}")
+        raise AgentError(f"unknown request: {request}")
 
     def _refuse_when_paused(self) -> None:
         if flag := self._pauses.get(PAUSE_FLAG):
             raise AgentError(f"{self._config.name} is paused by {flag.owner}")
 
-    def _act(self, actions: tuple[Action, ...]) -> None:
+    def _run_actions(self, actions: tuple[Action, ...]) -> None:
         for action in actions:
             details = {"service": action.symptom.service, "incident": action.symptom.key, "attempt": action.attempt}
             started = time.monotonic()
@@ -343,24 +350,24 @@ class Healer:
         seconds = LONG_LEASE_SECONDS if remedy.kind == BOOTSTRAP else LEASE_SECONDS
         with self._lease(f"repair of {action.symptom.subject}: {action.symptom.problem}", seconds):
             if remedy.kind == BOOTSTRAP:
-                self._elect_again(remedy.arguments[0])
+                self._confirm_election(remedy.arguments[0])
             return actions.perform(remedy, self._config, self._data)
 
     def _refuse_while_leased(self) -> None:
         """Raise ``AgentError`` if any responding member has voted for a lease that blocks repairs."""
         calls = {
             f"{self._config.name} requests the vote of {peer.name}": partial(self._channel.ask, peer, "given vote")
-            for peer in self._others
+            for peer in self._peers
         }
-        for vote in (self._vote.vote(), *together(calls, PEER_SECONDS).values()):
-            if isinstance(vote, dict) and keeps_off(str(vote["owner"]), vote.get("mode")):
+        for vote in (self._vote.vote(), *run_parallel(calls, PEER_SECONDS).values()):
+            if isinstance(vote, dict) and blocks_repairs(str(vote["owner"]), vote.get("mode")):
                 raise AgentError(f"{vote['owner']} holds the lease for: {vote['purpose']}")
 
-    def _elect_again(self, position: str) -> None:
+    def _confirm_election(self, position: str) -> None:
         """Repeat the election under the lease. Raise ``AgentError`` unless this node still wins at ``position``."""
-        reports = {self._config.name: galera.report(self._config)}
-        for member in self._others:
-            with contextlib.suppress(AgentError, Untrusted, TypeError, ValueError):
+        reports = {self._config.name: galera.collect_report(self._config)}
+        for member in self._peers:
+            with contextlib.suppress(AgentError, UntrustedMessage, TypeError, ValueError):
                 reports[member.name] = MemberReport.from_dict(self._channel.ask(member, "report"))
         election = elect(self._config.members, reports)
         if not election.acts(self._config.name) or election.position != position:
@@ -387,24 +394,24 @@ class Healer:
             yield
         finally:
             self._vote.release(owner)
-            for member in self._others:
+            for member in self._peers:
                 # A vote that cannot be released expires.
-                with contextlib.suppress(AgentError, Untrusted):
+                with contextlib.suppress(AgentError, UntrustedMessage):
                     self._channel.ask(member, "return vote")
 
-    def _tell(self, decision: Decision) -> None:
-        if decision.held_back != self._held_back:
-            self._held_back = decision.held_back
+    def _record_decision(self, decision: Decision) -> None:
+        if decision.held_back != self._blocked_reason:
+            self._blocked_reason = decision.held_back
             kind = "holds back" if decision.held_back else "repairs again"
             self._record(kind, text=decision.held_back or "nothing blocks repairs any more")
         for notice in decision.notices:
-            self._tell_of(notice)
+            self._report_incident(notice)
         for action in decision.actions:
             remedy = asdict(action.symptom)["remedy"]
             self._record("repairs", incident=action.symptom.key, attempt=action.attempt, remedy=remedy)
 
-    def _tell_of(self, notice: Notice) -> None:
-        alert = alert_of(self._config.environment, self._config.name, notice)
+    def _report_incident(self, notice: Notice) -> None:
+        alert = build_alert(self._config.environment, self._config.name, notice)
         self._record(str(notice.news), **{key: alert[key] for key in ("service", "reason", "next_command", "attempts")})
         if notice.alert:
             threading.Thread(target=self._alert, args=(alert,), daemon=True).start()
@@ -422,7 +429,7 @@ class Healer:
             log.warning("cannot write the event: %s", error)
 
 
-def load_memory(path: Path) -> Memory:
+def load_incidents(path: Path) -> Memory:
     """Load the incidents that a previous process saved. Return none if the file is unreadable."""
     try:
         return memory_from_dict(json.loads(path.read_text(encoding="utf-8")))
@@ -430,7 +437,7 @@ def load_memory(path: Path) -> Memory:
         return {}
 
 
-def save_memory(path: Path, memory: Memory) -> None:
+def save_incidents(path: Path, memory: Memory) -> None:
     """Save the incidents, so that restarting this process does not reset the attempt limit."""
     with contextlib.suppress(OSError):
         path.parent.mkdir(parents=True, exist_ok=True)

@@ -22,7 +22,7 @@ from trivet.node.health import formats
 from trivet.node.specs import host
 
 JOURNAL_DIRECTORY = host.JOURNAL_DIRECTORY.default
-KEPT_JOURNALS = 50
+RETAINED_JOURNALS = 50
 """Applies to changes and to other runs separately, so that many converges do not displace a rollout's journal."""
 FINAL_KINDS = {
     "done": "done",
@@ -91,8 +91,8 @@ def run_append(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str
     if any(line.get("kind") == "resumed" for line in missing):
         _stop_request(args.id).unlink(missing_ok=True)
     if is_new:
-        _forget_old()
-    return {"id": args.id, "appended": len(missing), "stop_requested_by": _who_stops(args.id)}
+        _remove_old_journals()
+    return {"id": args.id, "appended": len(missing), "stop_requested_by": _stop_requester(args.id)}
 
 
 def run_read(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
@@ -137,7 +137,7 @@ def merge(copies: Iterable[Sequence[Line]]) -> list[dict[str, Any]]:
     return [by_seq[number] for number in sorted(by_seq)]
 
 
-def is_change(what: Mapping[str, Any]) -> bool:
+def is_change(change: Mapping[str, Any]) -> bool:
     """Return whether an interrupted run must be resumed before other runs may start.
 
     Converges, recoveries, cleanups and operator commands are simply run again.
@@ -145,7 +145,7 @@ def is_change(what: Mapping[str, Any]) -> bool:
     Args:
         change: ``change`` of a summary. Empty if the copy lacks the journal's start, which counts as a change.
     """
-    return bool(what.get("resumable", True))
+    return bool(change.get("resumable", True))
 
 
 def state_of(lines: Sequence[Line]) -> str:
@@ -210,7 +210,7 @@ def _stop_request(name: str) -> Path:
     return JOURNAL_DIRECTORY / f"{name}.stop"
 
 
-def _who_stops(name: str) -> str | None:
+def _stop_requester(name: str) -> str | None:
     try:
         return _stop_request(name).read_text(encoding="utf-8")
     except FileNotFoundError:
@@ -226,12 +226,12 @@ def _lines(name: str) -> list[dict[str, Any]]:
     return read(_path(name))
 
 
-def _forget_old() -> None:
+def _remove_old_journals() -> None:
     """Remove old journals, except those of unfinished changes."""
     summaries = [summary(name, _lines(name)) for name in _names()]
     changes = [item for item in summaries if is_change(item["change"])]
     others = [item for item in summaries if not is_change(item["change"])]
-    finished = [item for item in changes[:-KEPT_JOURNALS] if item["state"] not in OPEN_STATES]
-    for item in (*finished, *others[:-KEPT_JOURNALS]):
+    finished = [item for item in changes[:-RETAINED_JOURNALS] if item["state"] not in OPEN_STATES]
+    for item in (*finished, *others[:-RETAINED_JOURNALS]):
         _path(item["id"]).unlink(missing_ok=True)
         _stop_request(item["id"]).unlink(missing_ok=True)

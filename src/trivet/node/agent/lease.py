@@ -24,7 +24,7 @@ from typing import Any, TextIO
 from trivet.node.health.config import LEASE_FILE
 from trivet.node.health.facts import LeaseMode
 
-Answer = dict[str, Any]
+Response = dict[str, Any]
 
 
 class LeaseRefused(RuntimeError):
@@ -36,7 +36,7 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
     commands = parser.add_subparsers(dest="lease_command", required=True)
 
     def add(
-        name: str, run: Callable[[argparse.Namespace, Mapping[str, Any]], Answer], text: str
+        name: str, run: Callable[[argparse.Namespace, Mapping[str, Any]], Response], text: str
     ) -> argparse.ArgumentParser:
         command = commands.add_parser(name, help=text)
         command.set_defaults(run=run)
@@ -54,24 +54,24 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
     add("show", run_show, "show who has the vote")
 
 
-def run_acquire(args: argparse.Namespace, config: Mapping[str, Any]) -> Answer:
+def run_acquire(args: argparse.Namespace, config: Mapping[str, Any]) -> Response:
     return {"lease": VoteFile(LEASE_FILE).acquire(args.owner, args.purpose, args.seconds, args.mode)}
 
 
-def run_release(args: argparse.Namespace, config: Mapping[str, Any]) -> Answer:
+def run_release(args: argparse.Namespace, config: Mapping[str, Any]) -> Response:
     return {"released": VoteFile(LEASE_FILE).release(args.owner)}
 
 
-def run_show(args: argparse.Namespace, config: Mapping[str, Any]) -> Answer:
+def run_show(args: argparse.Namespace, config: Mapping[str, Any]) -> Response:
     return {"lease": vote()}
 
 
-def vote() -> Answer | None:
+def vote() -> Response | None:
     """Return this node's vote, or None if it is free or expired."""
     return VoteFile(LEASE_FILE).vote()
 
 
-def is_given(path: Path) -> bool:
+def is_vote_taken(path: Path) -> bool:
     """Return whether this node's vote is taken. Needs no write access and never blocks."""
     try:
         with path.open(encoding="utf-8") as stream:
@@ -93,12 +93,12 @@ class VoteFile:
     def __init__(self, path: Path) -> None:
         self._path = path
 
-    def acquire(self, owner: str, purpose: str, seconds: float, mode: str = LeaseMode.HANDS_OFF) -> Answer:
+    def acquire(self, owner: str, purpose: str, seconds: float, mode: str = LeaseMode.HANDS_OFF) -> Response:
         """Grant or renew the vote. Raise ``LeaseRefused`` if another owner has it in a conflicting mode."""
         with self._locked() as stream:
             votes = _read(stream)
             for existing in votes:
-                if existing["owner"] != owner and not _go_together(mode, existing.get("mode")):
+                if existing["owner"] != owner and not _are_compatible(mode, existing.get("mode")):
                     raise LeaseRefused(
                         f"the lease is held by {existing['owner']} since {existing['since_text']} for: "
                         f"{existing['purpose']}; it expires in {existing['expires'] - time.time():.0f} s"
@@ -125,7 +125,7 @@ class VoteFile:
                 _write(stream, remaining)
         return len(remaining) < len(votes)
 
-    def vote(self) -> Answer | None:
+    def vote(self) -> Response | None:
         """Return the unexpired vote, if any. A healer's vote is returned only if it is the only one."""
         with self._locked() as stream:
             return next(iter(_read(stream)), None)
@@ -139,15 +139,15 @@ class VoteFile:
             yield stream
 
 
-def _go_together(one: str, other: object) -> bool:
+def _are_compatible(one: str, other: object) -> bool:
     return {str(one), other} == {LeaseMode.NO_CHANGE.value, LeaseMode.REPAIR.value}
 
 
-def _read(stream: TextIO) -> list[Answer]:
+def _read(stream: TextIO) -> list[Response]:
     """Return the unexpired votes, with a healer's last."""
     stream.seek(0)
     try:
-        lease: Answer = json.loads(stream.read() or "{}")
+        lease: Response = json.loads(stream.read() or "{}")
     except ValueError:
         # An incomplete write after a power failure. That vote was never acknowledged.
         return []
@@ -155,7 +155,7 @@ def _read(stream: TextIO) -> list[Answer]:
     return [vote for vote in (lease, repair_vote) if vote.get("expires", 0) > time.time()]
 
 
-def _write(stream: TextIO, votes: list[Answer]) -> None:
+def _write(stream: TextIO, votes: list[Response]) -> None:
     first, *concurrent = sorted(votes, key=lambda vote: vote["mode"] == LeaseMode.REPAIR) or [{}]
     content = {**first, "repair": concurrent[0]} if concurrent else first
     stream.seek(0)

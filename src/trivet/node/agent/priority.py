@@ -11,7 +11,7 @@ NICENESS = 15
 
 
 @contextlib.contextmanager
-def unhurried() -> Iterator[None]:
+def low_priority() -> Iterator[None]:
     """Run this thread, and the processes that it starts, at a lower CPU priority."""
     original = os.getpriority(os.PRIO_PROCESS, 0)
     os.nice(NICENESS)

@@ -14,9 +14,9 @@ from urllib.parse import urlsplit
 from trivet.node.common.post import SECONDS, post_json
 from trivet.node.services.host import mail
 
-KEYS = {"mail": "to", "slack": "url", "teams": "url", "webhook": "url", "command": "command"}
+DESTINATION_KEYS = {"mail": "to", "slack": "url", "teams": "url", "webhook": "url", "command": "command"}
 """The key that holds the destination, for each receiver kind."""
-FAILURES = (OSError, ValueError, RuntimeError, subprocess.SubprocessError)
+DELIVERY_ERRORS = (OSError, ValueError, RuntimeError, subprocess.SubprocessError)
 
 Alert = Mapping[str, Any]
 
@@ -37,15 +37,16 @@ class Receiver:
     @property
     def name(self) -> str:
         """A name for messages. It omits the URL's path, which is a secret."""
-        return f"{self.kind} {urlsplit(self.target[0]).hostname if KEYS[self.kind] == 'url' else self.target[0]}"
+        is_url = DESTINATION_KEYS[self.kind] == "url"
+        return f"{self.kind} {urlsplit(self.target[0]).hostname if is_url else self.target[0]}"
 
     @classmethod
     def from_mapping(cls, data: Mapping[str, Any]) -> Receiver:
         """Parse an item that the role has validated. Raise ``ValueError`` if its kind or destination is missing."""
         kind = str(data.get("kind"))
-        destination = data.get(KEYS.get(kind, ""))
+        destination = data.get(DESTINATION_KEYS.get(kind, ""))
         if not destination:
-            raise ValueError(f"an alert receiver must have a kind ({', '.join(KEYS)}) and a destination")
+            raise ValueError(f"an alert receiver must have a kind ({', '.join(DESTINATION_KEYS)}) and a destination")
         target = tuple(map(str, destination)) if kind == "command" else (str(destination),)
         return cls(kind, target, str(data.get("escalated_only")).lower() == "true")
 
@@ -55,28 +56,28 @@ class Receiver:
             text = json.dumps(alert)
             subprocess.run(self.target, input=text, text=True, capture_output=True, timeout=SECONDS, check=True)
         elif self.kind == "mail":
-            mail.hand_over(self.target[0], _mail(self.target[0], alert))
+            mail.send_mail(self.target[0], _format_mail(self.target[0], alert))
         else:
-            formatter = {"slack": _slack, "teams": _teams}.get(self.kind)
+            formatter = {"slack": _format_slack, "teams": _format_teams}.get(self.kind)
             post_json(self.target[0], formatter(alert) if formatter else alert)
 
 
-def _lines(alert: Alert) -> list[str]:
+def _format_lines(alert: Alert) -> list[str]:
     """Return the alert as text: a headline, then the details."""
     state = "needs an operator" if alert["human_needed"] else alert["state"]
     lines = [f"{alert['environment']}: {alert['service']} {state}: {alert['reason']}", f"Reported by {alert['node']}."]
     return [*lines, *([f"Next: {alert['next_command']}"] if alert["next_command"] and state != "resolved" else [])]
 
 
-def _slack(alert: Alert) -> dict[str, Any]:
+def _format_slack(alert: Alert) -> dict[str, Any]:
     """Build a Slack message. Slack treats ``&``, ``<`` and ``>`` as markup even in plain text."""
-    text = "\n".join(_lines(alert)).replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")
+    text = "\n".join(_format_lines(alert)).replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")
     return {"text": text, "mrkdwn": False}
 
 
-def _teams(alert: Alert) -> dict[str, Any]:
+def _format_teams(alert: Alert) -> dict[str, Any]:
     """Build an adaptive card for a Teams workflow. Unlike a TextBlock, a TextRun is not parsed as Markdown."""
-    runs = [{"type": "TextRun", "text": line} for line in _lines(alert)]
+    runs = [{"type": "TextRun", "text": line} for line in _format_lines(alert)]
     runs[0]["weight"] = "Bolder"
     card = {
         "type": "AdaptiveCard",
@@ -87,11 +88,11 @@ def _teams(alert: Alert) -> dict[str, Any]:
     return {"type": "message", "attachments": [attachment]}
 
 
-def _mail(to: str, alert: Alert) -> str:
+def _format_mail(to: str, alert: Alert) -> str:
     # Imported lazily: the module is large, and alerts are rare.
     from email.message import EmailMessage
 
-    lines = _lines(alert)
+    lines = _format_lines(alert)
     message = EmailMessage()
     message["To"] = to
     message["Subject"] = " ".join(lines[0].split())[:200]

@@ -18,7 +18,7 @@ from trivet.node.agent.symptoms import symptoms
 from trivet.node.common.symptom import Symptom, View
 from trivet.node.health.decode import decode
 from trivet.node.health.facts import LeaseMode, NodeFacts
-from trivet.node.specs.registry import SERVICES, drainable, present
+from trivet.node.specs.registry import SERVICES, drainable, enabled_services
 
 AGENT_OWNER = "agent@"
 """The prefix of the lease owner when an agent takes the lease for a repair."""
@@ -42,9 +42,9 @@ class Policy:
     boot: float = 30.0
     """Grace period after boot, for the services to start."""
 
-    def earned(self, calm: float) -> int:
+    def earned(self, stable_seconds: float) -> int:
         """Return the number of attempts restored after this many seconds without the symptom."""
-        return int(calm // self.earn_back)
+        return int(stable_seconds // self.earn_back)
 
     def pause_after(self, attempts: int) -> float:
         """Return the delay after the given attempt, counted from 1."""
@@ -82,7 +82,7 @@ class Action:
         return self.symptom.alone or (self.symptom.cluster_wide and not self.symptom.each_its_part)
 
 
-class News(enum.StrEnum):
+class IncidentEvent(enum.StrEnum):
     """A state change of an incident."""
 
     NOTICED = "noticed"
@@ -94,7 +94,7 @@ class News(enum.StrEnum):
 class Notice:
     """A notification about an incident. Each is issued once."""
 
-    news: News
+    news: IncidentEvent
     symptom: Symptom
     since: float
     attempts: int
@@ -130,22 +130,22 @@ class _Draft:
 
 def decide(view: View, memory: Memory, now: float, policy: Policy) -> Decision:
     """Decide on repairs and notifications after a health check. ``now`` is from the monotonic clock."""
-    if reason := held_back(view, policy):
+    if reason := blocked_reason(view, policy):
         # Checks made while repairs are blocked do not count towards a symptom's threshold.
         reset = {key: replace(incident, looks=0) for key, incident in memory.items()}
         return Decision(reset, held_back=reason)
-    draft = _Draft(view, now, policy, cluster_held_back(view))
+    draft = _Draft(view, now, policy, cluster_blocked_reason(view))
     relevant = (symptom for symptom in symptoms(view) if symptom.service in policy.services)
-    active = {symptom.key: symptom for symptom in relevant if not withheld(view, symptom)}
+    active = {symptom.key: symptom for symptom in relevant if not is_suppressed(view, symptom)}
     for symptom in active.values():
-        _treat(draft, _seen_again(memory.get(symptom.key), symptom, draft))
+        _handle_incident(draft, _update_incident(memory.get(symptom.key), symptom, draft))
     for key, incident in memory.items():
         if key not in active:
-            _part_with(draft, incident)
+            _resolve_incident(draft, incident)
     return Decision(draft.memory, tuple(draft.actions), tuple(draft.notices), None, draft.cluster_held_back)
 
 
-def _seen_again(known: Incident | None, symptom: Symptom, draft: _Draft) -> Incident:
+def _update_incident(known: Incident | None, symptom: Symptom, draft: _Draft) -> Incident:
     if known is not None and known.gone_since is not None:
         attempts = known.attempts - draft.policy.earned(draft.now - known.gone_since)
         gave_up = known.gave_up and attempts >= draft.policy.attempts
@@ -159,14 +159,18 @@ def _seen_again(known: Incident | None, symptom: Symptom, draft: _Draft) -> Inci
     return replace(known, symptom=symptom, looks=known.looks + 1)
 
 
-def _treat(draft: _Draft, incident: Incident) -> None:
+def _handle_incident(draft: _Draft, incident: Incident) -> None:
     """Record an active incident, and add any notification or repair that is due."""
     symptom = incident.symptom
     if incident.looks >= symptom.looks:
-        if not incident.told and (not symptom.waits or owner(draft.view) == draft.view.config.name):
+        if not incident.told and (not symptom.waits or repair_leader(draft.view) == draft.view.config.name):
             incident = replace(incident, told=True)
-            draft.notices.append(_notice(draft, News.NOTICED, incident))
-        if symptom.remedy is not None and _our_turn(draft, symptom) and _due(incident, draft.now, draft.policy):
+            draft.notices.append(_notice(draft, IncidentEvent.NOTICED, incident))
+        if (
+            symptom.remedy is not None
+            and _is_responsible(draft, symptom)
+            and _is_retry_due(incident, draft.now, draft.policy)
+        ):
             incident = _attempt(draft, incident, symptom.remedy.kind)
     draft.memory[symptom.key] = incident
 
@@ -175,7 +179,7 @@ def _attempt(draft: _Draft, incident: Incident, kind: str) -> Incident:
     if incident.attempts >= draft.policy.attempts:
         if not incident.gave_up:
             incident = replace(incident, gave_up=True)
-            draft.notices.append(_notice(draft, News.GAVE_UP, incident))
+            draft.notices.append(_notice(draft, IncidentEvent.GAVE_UP, incident))
         return incident
     action = Action(incident.symptom, incident.attempts + 1)
     if incident.symptom.alone and any(other.symptom.alone for other in draft.actions):
@@ -184,7 +188,7 @@ def _attempt(draft: _Draft, incident: Incident, kind: str) -> Incident:
     return replace(incident, attempts=action.attempt, last_attempt=draft.now, last_kind=kind)
 
 
-def _due(incident: Incident, now: float, policy: Policy) -> bool:
+def _is_retry_due(incident: Incident, now: float, policy: Policy) -> bool:
     """Return whether the backoff delay has passed. A different action, as the next step, needs no delay."""
     if incident.last_attempt is None or incident.symptom.remedy is None:
         return True
@@ -193,84 +197,86 @@ def _due(incident: Incident, now: float, policy: Policy) -> bool:
     return now - incident.last_attempt >= policy.pause_after(incident.attempts)
 
 
-def _our_turn(draft: _Draft, symptom: Symptom) -> bool:
+def _is_responsible(draft: _Draft, symptom: Symptom) -> bool:
     """Return whether this node is responsible for the repair and is allowed to run it."""
     if not symptom.cluster_wide:
         return True
     if draft.cluster_held_back is not None:
         return False
-    return symptom.each_its_part or owner(draft.view) == draft.view.config.name
+    return symptom.each_its_part or repair_leader(draft.view) == draft.view.config.name
 
 
-def _part_with(draft: _Draft, incident: Incident) -> None:
+def _resolve_incident(draft: _Draft, incident: Incident) -> None:
     if incident.gone_since is None:
         if incident.told:
-            draft.notices.append(_notice(draft, News.RESOLVED, incident))
+            draft.notices.append(_notice(draft, IncidentEvent.RESOLVED, incident))
         incident = replace(incident, gone_since=draft.now)
     if incident.attempts > draft.policy.earned(draft.now - (incident.gone_since or draft.now)):
         draft.memory[incident.symptom.key] = incident
 
 
-def _notice(draft: _Draft, news: News, incident: Incident) -> Notice:
+def _notice(draft: _Draft, news: IncidentEvent, incident: Incident) -> Notice:
     symptom = incident.symptom
-    alert = not symptom.cluster_wide or owner(draft.view) in (None, draft.view.config.name)
+    alert = not symptom.cluster_wide or repair_leader(draft.view) in (None, draft.view.config.name)
     return Notice(news, symptom, incident.since, incident.attempts, alert)
 
 
-def owner(view: View) -> str | None:
+def repair_leader(view: View) -> str | None:
     """Return the node that runs cluster-wide repairs: the lowest id that responds and is able to repair.
 
     Return None if no majority of the members responds.
     """
     if len(view.heard) * 2 <= len(view.config.members):
         return None
-    candidates = [member for member in view.config.members if (facts := view.heard.get(member.name)) and _able(facts)]
+    candidates = [
+        member for member in view.config.members if (facts := view.heard.get(member.name)) and _can_repair(facts)
+    ]
     return min(candidates, key=lambda member: member.node_id).name if candidates else None
 
 
-def _able(facts: NodeFacts) -> bool:
+def _can_repair(facts: NodeFacts) -> bool:
     return facts.host.error is None and facts.host.pause is None
 
 
-def held_back(view: View, policy: Policy) -> str | None:
+def blocked_reason(view: View, policy: Policy) -> str | None:
     host = view.own.host
     if host.error is not None:
         return f"cannot read the flags of this node: {host.error}"
     if host.pause is not None:
         return f"paused by {host.pause.owner}"
-    if lease := _foreign_lease(view, policy):
+    if lease := _blocking_lease(view, policy):
         return lease
     if host.package_lock:
         return "the package manager is running"
     if host.uptime_seconds < policy.boot:
         return "the machine has just booted"
-    services = [service for service in present(view.config.terms) if service in drainable(view.config.terms)]
+    services = [service for service in enabled_services(view.config.terms) if service in drainable(view.config.terms)]
     drains = [drain for service in services if (drain := view.own.drained(service))]
     if len(drains) == len(services):
         return f"drained by {drains[0].owner}"
     return None
 
 
-def _foreign_lease(view: View, policy: Policy) -> str | None:
+def _blocking_lease(view: View, policy: Policy) -> str | None:
     """Describe a lease that blocks repairs, if any node voted for one. A backup's lease does not block them."""
     for facts in (view.own, *view.peers.values()):
         vote = facts.host.vote
-        if vote is not None and keeps_off(vote.owner, vote.mode, policy.lease_owner):
+        if vote is not None and blocks_repairs(vote.owner, vote.mode, policy.lease_owner):
             return f"{vote.owner} holds the lease for: {vote.purpose}"
     return None
 
 
-def keeps_off(owner: str, mode: object, own: str = AGENT_OWNER) -> bool:
+def blocks_repairs(owner: str, mode: object, own_prefix: str = AGENT_OWNER) -> bool:
     """Return whether a vote blocks repairs.
 
     Args:
         mode: A :class:`LeaseMode`. An older agent's vote has none, and always blocks.
         own_prefix: Owners with this prefix never block.
     """
-    return mode != LeaseMode.NO_CHANGE and not owner.startswith(own)
+    return mode != LeaseMode.NO_CHANGE and not owner.startswith(own_prefix)
 
 
-def cluster_held_back(view: View) -> str | None:
+def cluster_blocked_reason(view: View) -> str | None:
     if len(view.heard) * 2 <= len(view.config.members):
         return "no majority of the members is reachable"
     for name, facts in view.heard.items():
@@ -283,7 +289,7 @@ def cluster_held_back(view: View) -> str | None:
     return None
 
 
-def withheld(view: View, symptom: Symptom) -> bool:
+def is_suppressed(view: View, symptom: Symptom) -> bool:
     """Return whether the symptom's unit is disabled or its service is drained on purpose."""
     if symptom.subject in view.own.host.disabled_units:
         return True

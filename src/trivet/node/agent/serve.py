@@ -25,43 +25,43 @@ from collections.abc import Awaitable, Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
-from trivet.node.agent.check_port import CheckPort, listening
+from trivet.node.agent.check_port import CheckPort, create_listener
 from trivet.node.agent.drain import SERVICES
-from trivet.node.agent.lease import is_given
+from trivet.node.agent.lease import is_vote_taken
 from trivet.node.agent.systemd import notify, watchdog_seconds
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.health.config import DRAIN_DIRECTORY, LEASE_FILE, NodeConfig
-from trivet.node.services.proxy.former_sessions import end_lost
 from trivet.node.services.proxy.haproxy import (
+    ACTIVE_RESPONSE,
     CHECK_PORT,
-    DRAINED_ANSWER,
-    HANDOVER_BACKEND,
+    DRAINED_RESPONSE,
     HELD_BY_RUN,
     HOLD_LIMITS,
     HOLD_PORTS,
     STICKY_BACKEND,
-    TAKING_ANSWER,
+    SWITCHOVER_BACKEND,
     parse_entry,
     parse_stat,
     real_servers,
     stat_command,
 )
 from trivet.node.services.proxy.hold import AsyncRuntime, HoldPort
-from trivet.node.specs.registry import CONTRACTS
+from trivet.node.services.proxy.old_sessions import close_lost_sessions
+from trivet.node.specs.registry import SPECS
 
-KEEP_SECONDS = 2.0
+EXPIRY_INTERVAL_SECONDS = 2.0
 """How often to check for expired flags and holds. A hold can exceed its limit by this much."""
 PEER_SECONDS = 0.5
-FORMER_SECONDS = 0.5
+OLD_SESSIONS_INTERVAL_SECONDS = 0.5
 """How often to check sessions from before a reload. Equal to HAProxy's check interval for the writer."""
 
 log = logging.getLogger(__name__)
 
 
-def answer(service: str, flags: FlagFiles) -> str:
+def check_response(service: str, flags: FlagFiles) -> str:
     drained = service in SERVICES and flags.get(service) is not None
-    return DRAINED_ANSWER if drained else TAKING_ANSWER
+    return DRAINED_RESPONSE if drained else ACTIVE_RESPONSE
 
 
 class Responder:
@@ -72,13 +72,13 @@ class Responder:
         self._runtime = runtime
         self._ports = list(ports)
 
-    def reply(self, question: str) -> str | Awaitable[str]:
+    def reply(self, request: str) -> str | Awaitable[str]:
         """Handle ``writer`` and ``held``, which agents and commands send. Any other request is a service name."""
-        if question == "writer":
+        if request == "writer":
             return self._writer()
-        if question == "held":
+        if request == "held":
             return json.dumps({port.backend: port.counts for port in self._ports})
-        return answer(question, self._flags)
+        return check_response(request, self._flags)
 
     async def _writer(self) -> str:
         try:
@@ -89,7 +89,7 @@ class Responder:
             return json.dumps({"writer": None})
 
 
-async def writer_of(address: str) -> str | None:
+async def query_writer(address: str) -> str | None:
     """Return the writer that another node uses: a name, "" if it has none yet, or None without a response."""
     try:
         async with asyncio.timeout(PEER_SECONDS):
@@ -104,7 +104,7 @@ async def writer_of(address: str) -> str | None:
         return None
 
 
-class Keeper:
+class ExpiryWatcher:
     """Removes expired drain flags and releases overdue holds, which must not last a minute.
 
     Other expired flags are cleared by ``flags expire``, which has more privileges and may block.
@@ -121,27 +121,27 @@ class Keeper:
                 log.warning("removed the expired drain flag of %s", service)
             with contextlib.suppress(AgentError):
                 await self._end_overdue_holds()
-            await asyncio.sleep(KEEP_SECONDS)
+            await asyncio.sleep(EXPIRY_INTERVAL_SECONDS)
 
     async def _end_overdue_holds(self) -> None:
-        for switch in parse_stat(await self._runtime.ask(stat_command(HANDOVER_BACKEND))):
+        for switch in parse_stat(await self._runtime.ask(stat_command(SWITCHOVER_BACKEND))):
             limit = HOLD_LIMITS[switch.name]
-            if not switch.up and switch.unchanged_seconds >= limit and not self._is_run_s(switch.name):
+            if not switch.up and switch.unchanged_seconds >= limit and not self._is_held_by_run(switch.name):
                 log.warning("releasing %s: held for at least %.0f s", switch.name, limit)
-                await self._runtime.tell(f"set server {HANDOVER_BACKEND}/{switch.name} state ready")
+                await self._runtime.tell(f"set server {SWITCHOVER_BACKEND}/{switch.name} state ready")
 
-    def _is_run_s(self, backend: str) -> bool:
+    def _is_held_by_run(self, backend: str) -> bool:
         """Return whether a live run holds the backend. A deploy hook may take longer than any hold limit."""
-        return backend in HELD_BY_RUN and is_given(self._lease)
+        return backend in HELD_BY_RUN and is_vote_taken(self._lease)
 
 
-async def watch_former_sessions() -> None:
+async def watch_old_sessions() -> None:
     """Keep closing sessions from before an HAProxy reload whose server is no longer usable."""
     while True:
         with contextlib.suppress(AgentError):
-            for server in await asyncio.to_thread(end_lost):
+            for server in await asyncio.to_thread(close_lost_sessions):
                 log.warning("%s is no longer used: closed a session from before a reload", server)
-        await asyncio.sleep(FORMER_SECONDS)
+        await asyncio.sleep(OLD_SESSIONS_INTERVAL_SECONDS)
 
 
 async def watchdog() -> None:
@@ -157,19 +157,19 @@ async def serve(config: NodeConfig) -> None:
     others = [member.address for member in config.members if member.address != config.address]
 
     async def ask_peers() -> list[str | None]:
-        return list(await asyncio.gather(*map(writer_of, others)))
+        return list(await asyncio.gather(*map(query_writer, others)))
 
-    backends = {backend.name for spec in config.terms.present(CONTRACTS) for backend in spec.backends}
+    backends = {backend.name for spec in config.terms.present(SPECS) for backend in spec.backends}
     ports = [HoldPort(backend, port, runtime, ask_peers) for backend, port in HOLD_PORTS.items() if backend in backends]
     responder = Responder(flags, runtime, ports)
     async with contextlib.AsyncExitStack() as stack:
         for address in (config.address, "127.0.0.1"):
-            stack.callback(CheckPort(listening(address), responder.reply).close)
+            stack.callback(CheckPort(create_listener(address), responder.reply).close)
         group = await stack.enter_async_context(asyncio.TaskGroup())
         for port in ports:
             group.create_task(port.serve())
-        group.create_task(Keeper(flags, runtime).keep())
-        group.create_task(watch_former_sessions())
+        group.create_task(ExpiryWatcher(flags, runtime).keep())
+        group.create_task(watch_old_sessions())
         group.create_task(watchdog())
         notify("READY=1")
 

@@ -19,8 +19,8 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, TextIO
 
-from trivet.node.agent.commands import MODULES, answer, named
-from trivet.node.agent.priority import unhurried
+from trivet.node.agent.commands import MODULES, dispatch, named
+from trivet.node.agent.priority import low_priority
 
 READY = {"session": "ready"}
 
@@ -32,19 +32,19 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 
 
 def run_session(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    with unhurried():
+    with low_priority():
         for command in args.load:
             importlib.import_module(f"trivet.node.{MODULES[command]}")
-    _say(READY)
+    _print_json(READY)
     answered = 0
-    with _questions() as requests:
+    with _detach_stdin() as requests:
         for line in requests:
-            _say(_answer(line))
+            _print_json(_run_request(line))
             answered += 1
     return {"answered": answered}
 
 
-def _questions() -> TextIO:
+def _detach_stdin() -> TextIO:
     """Return standard input, and replace it with /dev/null so that child processes cannot consume requests."""
     descriptor = os.dup(sys.stdin.fileno())
     with Path(os.devnull).open("rb") as null_device:
@@ -52,12 +52,12 @@ def _questions() -> TextIO:
     return os.fdopen(descriptor, encoding="utf-8")
 
 
-def _answer(line: str) -> dict[str, Any]:
+def _run_request(line: str) -> dict[str, Any]:
     try:
         argv = json.loads(line)
         if not isinstance(argv, list) or not all(isinstance(word, str) for word in argv):
             raise ValueError("not a list of strings")
-        code, response = answer(argv)
+        code, response = dispatch(argv)
     except (ValueError, SystemExit) as error:
         return {"code": 2, "answer": {"error": f"invalid command: {line.strip()} ({error})"}}
     except Exception as error:
@@ -66,5 +66,5 @@ def _answer(line: str) -> dict[str, Any]:
     return {"code": code, "answer": response}
 
 
-def _say(message: Mapping[str, Any]) -> None:
+def _print_json(message: Mapping[str, Any]) -> None:
     print(json.dumps(message), flush=True)

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from trivet.node.common.repair import Repair
 from trivet.node.common.symptom import Symptom, View
-from trivet.node.health.flaps import flapping, journal_of
+from trivet.node.health.flaps import flapping, journal_unit
 from trivet.node.services.parts import parts
 from trivet.node.specs.registry import service_of_unit
 
@@ -29,11 +29,11 @@ ORDER = (
     "metrics",
 )
 """The repair order after ``host``: dependencies first."""
-OVERLOADED = 3
+OVERLOAD_THRESHOLD = 3
 """If this many services hang at once, the node is overloaded, and restarts would make that worse."""
 
 REPAIRS = parts("repair", Repair)
-NOTHING_KNOWN = Repair(symptoms=lambda _view: iter(()))
+NO_REPAIR = Repair(symptoms=lambda _view: iter(()))
 """For services without a ``repair`` module."""
 
 
@@ -42,7 +42,7 @@ def symptoms(view: View) -> list[Symptom]:
     detected = [*REPAIRS["host"].symptoms(view), *_flapping(view)]
     detected += [symptom for service in ORDER for symptom in REPAIRS[service].symptoms(view)]
     hanging = [symptom for symptom in detected if symptom.problem == "hangs"]
-    if len(hanging) < OVERLOADED:
+    if len(hanging) < OVERLOAD_THRESHOLD:
         return detected
     explanation = "too many services are not responding: the node is overloaded"
     return [
@@ -55,9 +55,9 @@ def _flapping(view: View) -> Iterator[Symptom]:
     """Yield the units in a restart loop. systemd keeps restarting them, so a check never finds them down."""
     for unit, flap in flapping(view.own.host).items():
         service = service_of_unit(unit, view.config.terms)
-        repair = REPAIRS.get(service, NOTHING_KNOWN)
+        repair = REPAIRS.get(service, NO_REPAIR)
         if not repair.waits_for_others(view, unit):
-            command = f"ssh {view.config.address} journalctl -u {journal_of(unit)}"
+            command = f"ssh {view.config.address} journalctl -u {journal_unit(unit)}"
             yield Symptom(
                 service=service,
                 subject=unit,

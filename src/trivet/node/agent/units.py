@@ -64,10 +64,10 @@ def enable(unit: str) -> bool:
     return FlagFiles(DISABLED_UNITS_DIRECTORY).clear(unit)
 
 
-def systemctl(verb: str, *units: str) -> None:
+def systemctl(action: str, *units: str) -> None:
     """Run ``systemctl enable`` or ``disable``. Raise ``AgentError`` on failure."""
     # Only the next boot reads the links. A daemon reload and the SysV sync would take a second each.
-    argv = ["systemctl", verb, "--no-reload", *(f"{unit}.service" for unit in units)]
+    argv = ["systemctl", action, "--no-reload", *(f"{unit}.service" for unit in units)]
     environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C", "SYSTEMCTL_SKIP_SYSV": "1"}
     try:
         result = subprocess.run(

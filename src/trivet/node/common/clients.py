@@ -13,12 +13,12 @@ import time
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
 
-STAYS_SECONDS = 10.0
+LONG_LIVED_SECONDS = 10.0
 """A connection older than this is long-lived, and does not belong to a web request."""
 
 
 @dataclass(frozen=True, kw_only=True)
-class Seen:
+class ClientConnection:
     """A client connection at one poll.
 
     Attributes:
@@ -36,82 +36,86 @@ class Seen:
     age: float = 0.0
 
 
-Look = Callable[[], Sequence[Seen]]
+ListConnections = Callable[[], Sequence[ClientConnection]]
 
 
-class Watch:
+class ConnectionTracker:
     """Tracks the connections that existed at the first poll. Later ones are ignored."""
 
-    def __init__(self, first: Iterable[Seen], now: float) -> None:
+    def __init__(self, first: Iterable[ClientConnection], now: float) -> None:
         self._present = {item.number: item for item in first}
         self._since = {item.number: now - item.age for item in self._present.values()}
         self._freed: set[int] = set()
         self._singletons: set[int] = set()
-        self._note(now)
+        self._record(now)
 
-    def see(self, look: Iterable[Seen], now: float) -> None:
+    def update(self, connections: Iterable[ClientConnection], now: float) -> None:
         self._present = {
-            item.number: item for item in look if item.number in self._since and item.number in self._present
+            item.number: item for item in connections if item.number in self._since and item.number in self._present
         }
-        self._note(now)
+        self._record(now)
 
     @property
-    def over(self) -> bool:
+    def is_done(self) -> bool:
         """Whether every connection has ended, or is long-lived and can be closed safely."""
-        return all(number in self._freed | self._singletons and self._stays(number) for number in self._present)
+        return all(number in self._freed | self._singletons and self._is_long_lived(number) for number in self._present)
 
     @property
-    def staying(self) -> tuple[Seen, ...]:
+    def open_connections(self) -> tuple[ClientConnection, ...]:
         return tuple(self._present.values())
 
     @property
-    def kept(self) -> tuple[Seen, ...]:
+    def unsafe_connections(self) -> tuple[ClientConnection, ...]:
         """The connections that were never free or a singleton. A switchover would interrupt them."""
         return tuple(item for number, item in self._present.items() if number not in self._freed | self._singletons)
 
     @property
-    def singletons(self) -> tuple[Seen, ...]:
+    def singletons(self) -> tuple[ClientConnection, ...]:
         """The connections that were a singleton at some poll, and never free."""
         return tuple(item for number, item in self._present.items() if number in self._singletons - self._freed)
 
-    def _note(self, now: float) -> None:
+    def _record(self, now: float) -> None:
         self._freed |= {item.number for item in self._present.values() if item.free}
         self._singletons |= {item.number for item in self._present.values() if item.singleton}
         self._now = now
 
-    def _stays(self, number: int) -> bool:
-        return self._now - self._since[number] >= STAYS_SECONDS
+    def _is_long_lived(self, number: int) -> bool:
+        return self._now - self._since[number] >= LONG_LIVED_SECONDS
 
 
-def watch(look: Look, seconds: float, poll: float) -> Watch:
+def watch(list_connections: ListConnections, seconds: float, poll: float) -> ConnectionTracker:
     """Poll until every initial connection has ended or can be closed safely, for at most ``seconds``."""
     started = time.monotonic()
-    tracker = Watch(look(), started)
-    while not tracker.over and time.monotonic() - started < seconds:
+    tracker = ConnectionTracker(list_connections(), started)
+    while not tracker.is_done and time.monotonic() - started < seconds:
         time.sleep(poll)
-        tracker.see(look(), time.monotonic())
+        tracker.update(list_connections(), time.monotonic())
     return tracker
 
 
-def answer(seen: Watch) -> dict[str, object]:
+def summarize_connections(tracker: ConnectionTracker) -> dict[str, object]:
     """Build the agent's response from a tracker.
 
     Returns:
         ``staying``: the number of open connections. ``newest``: their largest id, or 0. ``present``: their
         descriptions. ``kept``: those that a switchover would interrupt. ``singletons``: the singletons.
     """
-    numbers = [item.number for item in seen.staying]
+    numbers = [item.number for item in tracker.open_connections]
     return {
         "staying": len(numbers),
         "newest": max(numbers, default=0),
-        "present": [item.words for item in seen.staying],
-        "kept": [item.words for item in seen.kept],
-        "singletons": [item.words for item in seen.singletons],
+        "present": [item.words for item in tracker.open_connections],
+        "kept": [item.words for item in tracker.unsafe_connections],
+        "singletons": [item.words for item in tracker.singletons],
     }
 
 
 def close(
-    look: Look, end: Callable[[Collection[int]], None], newest: int, seconds: float, poll: float
+    list_connections: ListConnections,
+    close_free: Callable[[Collection[int]], None],
+    newest: int,
+    seconds: float,
+    poll: float,
 ) -> dict[str, object]:
     """Close each connection with an id up to ``newest`` as soon as it is free, for at most ``seconds``.
 
@@ -122,13 +126,13 @@ def close(
         ``closed``: the number of connections that ended. ``left``: descriptions of the remaining ones.
     """
     deadline = time.monotonic() + seconds
-    remaining = {item.number: item for item in look() if item.number <= newest}
+    remaining = {item.number: item for item in list_connections() if item.number <= newest}
     initial_count = len(remaining)
     while remaining:
         if free := [item.number for item in remaining.values() if item.free]:
-            end(free)
+            close_free(free)
         if time.monotonic() >= deadline:
             break
         time.sleep(poll)
-        remaining = {item.number: item for item in look() if item.number <= newest}
+        remaining = {item.number: item for item in list_connections() if item.number <= newest}
     return {"closed": initial_count - len(remaining), "left": [item.words for item in remaining.values()]}

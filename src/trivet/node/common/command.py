@@ -7,14 +7,14 @@ import subprocess
 from collections.abc import Sequence
 
 from trivet.node.common.errors import AgentError
-from trivet.node.health.external import silent_end
+from trivet.node.health.external import describe_exit
 from trivet.node.specs.host import AGENT_PROGRAM
 
 PROGRAM = str(AGENT_PROGRAM.default)
-LONGEST_ARGUMENT = 128 * 1024 - 1
+MAX_ARGUMENT_BYTES = 128 * 1024 - 1
 """The kernel's limit for one argument in bytes, without the terminating zero (``MAX_ARG_STRLEN``)."""
 
-LAST_WORDS = ("[ERROR] Aborting", "due to previous errors", "is not recoverable: exiting now")
+GENERIC_ERROR_SUFFIXES = ("[ERROR] Aborting", "due to previous errors", "is not recoverable: exiting now")
 """Generic lines that MariaDB and tar print after the actual error."""
 
 
@@ -22,7 +22,7 @@ class ProgramFailed(AgentError):
     """A program exited with a non-zero code, as opposed to being missing or killed."""
 
 
-def run_command(words: list[str], seconds: float) -> subprocess.CompletedProcess[str]:
+def run_command(argv: list[str], seconds: float) -> subprocess.CompletedProcess[str]:
     """Run a command, and capture its output.
 
     Raises:
@@ -32,15 +32,15 @@ def run_command(words: list[str], seconds: float) -> subprocess.CompletedProcess
     environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C"}
     try:
         result = subprocess.run(
-            words, capture_output=True, text=True, errors="replace", env=environment, timeout=seconds, check=False
+            argv, capture_output=True, text=True, errors="replace", env=environment, timeout=seconds, check=False
         )
     except (OSError, subprocess.TimeoutExpired) as error:
-        raise AgentError(f"{' '.join(words)}: {error}") from error
+        raise AgentError(f"{' '.join(argv)}: {error}") from error
     if result.returncode != 0:
         lines = (result.stderr.strip() or result.stdout.strip()).splitlines()
-        relevant = [line for line in lines if not line.endswith(LAST_WORDS)] or lines
+        relevant = [line for line in lines if not line.endswith(GENERIC_ERROR_SUFFIXES)] or lines
         error_class = ProgramFailed if result.returncode > 0 else AgentError
-        raise error_class(f"{' '.join(words)}: {relevant[-1] if relevant else silent_end(result.returncode)}")
+        raise error_class(f"{' '.join(argv)}: {relevant[-1] if relevant else describe_exit(result.returncode)}")
     return result
 
 
@@ -53,17 +53,17 @@ def transient(options: Sequence[str], program: str, *arguments: str) -> list[str
     Raises:
         AgentError: An argument exceeds the kernel's size limit.
     """
-    literal = [unexpanded(argument) for argument in arguments]
+    literal = [escape_for_systemd(argument) for argument in arguments]
     for argument in literal:
-        if (size := len(argument.encode(errors="surrogateescape"))) > LONGEST_ARGUMENT:
+        if (size := len(argument.encode(errors="surrogateescape"))) > MAX_ARGUMENT_BYTES:
             raise AgentError(
                 f"the command `{argument[:40]}…` is too long ({size} bytes, counting each $ twice);"
-                f" the kernel's limit is {LONGEST_ARGUMENT}: move it into a script in the application"
+                f" the kernel's limit is {MAX_ARGUMENT_BYTES}: move it into a script in the application"
             )
     return ["systemd-run", "--quiet", *options, "--", program, *literal]
 
 
-def unexpanded(argument: str) -> str:
+def escape_for_systemd(argument: str) -> str:
     """Escape ``$`` so that systemd expands no variables (systemd.service, *Command lines*).
 
     Debian 12's ``systemd-run`` lacks ``--expand-environment=no``.

@@ -10,12 +10,12 @@ from collections.abc import Sequence
 _CLIENT_CHARSET = re.compile(rb"(?m)^(/\*!\d+ SET character_set_client += )(\w+)(?= \*/)")
 
 
-def in_base64(dump: Sequence[str]) -> list[str]:
+def base64_command(dump: Sequence[str]) -> list[str]:
     """Wrap a dump command so that it prints base64, for :func:`decode_definitions`."""
     return ["bash", "-o", "pipefail", "-c", '"$@" | base64', "bash", *dump]
 
 
-def as_text(output: str) -> str:
+def decode_definitions(output: str) -> str:
     """Decode a base64 dump for a UTF-8 client. Raise ``ValueError`` if a definition cannot be converted."""
     head, *rest = _CLIENT_CHARSET.split(base64.b64decode(output))
     parts = [head.decode()]

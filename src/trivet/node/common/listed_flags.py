@@ -15,7 +15,7 @@ NODE, CLUSTER = "node", "cluster"
 
 
 @dataclass(frozen=True, kw_only=True)
-class Listed:
+class ListedFlag:
     """A flag in a listing. Times are epoch seconds, or None if the flag does not record them."""
 
     kind: str
@@ -39,23 +39,23 @@ class Listed:
 class FlagKind:
     """Functions to list the flags of one kind and to clear one. ``undo`` returns a description of what it did."""
 
-    look: Callable[[Config], list[Listed]]
+    look: Callable[[Config], list[ListedFlag]]
     undo: Callable[[str, Config], str]
 
 
-def look_files(flags: FlagFiles, kind: str, what: str) -> list[Listed]:
+def list_flag_files(flags: FlagFiles, kind: str, description: str) -> list[ListedFlag]:
     """List file-based flags. An unreadable one is listed with an unknown owner and no expiry."""
     listed = []
     for name in flags.names():
         flag = flags.read(name)
         listed.append(
-            Listed(
+            ListedFlag(
                 kind=kind,
                 subject=name,
                 owner=flag.owner if flag else UNKNOWN_OWNER,
                 since=flag.since if flag else None,
                 expires=flag.expires if flag else None,
-                what=what.format(name),
+                what=description.format(name),
             )
         )
     return listed

@@ -7,7 +7,7 @@ import os
 from pathlib import Path
 
 MOUNTS = Path("/proc/self/mountinfo")
-PLACE = 4
+MOUNT_POINT_FIELD = 4
 """The index of the mount point in a line of mountinfo (proc_pid_mountinfo(5))."""
 
 
@@ -23,4 +23,4 @@ def is_mounted(path: Path, mounts: Path = MOUNTS) -> bool:
         lines = mounts.read_text(encoding="utf-8").splitlines()
     except OSError:
         return False
-    return any(line.split()[PLACE] == str(path) for line in lines)
+    return any(line.split()[MOUNT_POINT_FIELD] == str(path) for line in lines)

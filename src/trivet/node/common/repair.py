@@ -8,21 +8,21 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from trivet.node.common.symptom import Remedy, Symptom, View
+from trivet.node.common.symptom import RepairAction, Symptom, View
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline
 
-Act = Callable[[Sequence[str], NodeConfig, Mapping[str, Any]], str]
+RepairFunction = Callable[[Sequence[str], NodeConfig, Mapping[str, Any]], str]
 """Runs a repair action, given its arguments, the node and the content of ``node.json``. Returns a short description of
 what it did, or raises ``AgentError``."""
 
 
-Question = Callable[[], tuple[str, ...]]
+LivenessCheck = Callable[[], tuple[str, ...]]
 """Returns the names of whatever fails the check."""
 
 
 @dataclass(frozen=True)
-class Up:
+class UpServers:
     """The servers that this node's HAProxy sees as up, including drained ones, by backend."""
 
     servers: Mapping[str, frozenset[str]]
@@ -36,19 +36,19 @@ class Up:
         return tuple(backend for backend in backends if backend in self.servers and not self.has(backend, node))
 
 
-def _asks_nothing(_config: NodeConfig, _deadline: Deadline) -> Mapping[str, Question]:
+def _no_liveness_checks(_config: NodeConfig, _deadline: Deadline) -> Mapping[str, LivenessCheck]:
     return {}
 
 
-def _misses_nothing(_config: NodeConfig, _up: Up) -> tuple[str, ...]:
+def _no_failing_backends(_config: NodeConfig, _up: UpServers) -> tuple[str, ...]:
     return ()
 
 
-def _waits_for_nobody(_view: View, _unit: str) -> bool:
+def _never_waits(_view: View, _unit: str) -> bool:
     return False
 
 
-def _nothing_helps(_view: View, _unit: str) -> Remedy | None:
+def _no_repair_action(_view: View, _unit: str) -> RepairAction | None:
     return None
 
 
@@ -62,15 +62,15 @@ class Repair:
 
     symptoms: Callable[[View], Iterator[Symptom]]
     """Yields the symptoms in repair order. Pure."""
-    acts: Mapping[str, Act] = field(default_factory=dict)
+    acts: Mapping[str, RepairFunction] = field(default_factory=dict)
     """The service's own repair actions by name, in addition to ``start`` and ``kill``."""
-    pulse: Callable[[NodeConfig, Deadline], Mapping[str, Question]] = _asks_nothing
+    pulse: Callable[[NodeConfig, Deadline], Mapping[str, LivenessCheck]] = _no_liveness_checks
     """Returns cheap liveness checks, by names that are unique in the process. They must not start programs."""
-    unserved: Callable[[NodeConfig, Up], tuple[str, ...]] = _misses_nothing
+    unserved: Callable[[NodeConfig, UpServers], tuple[str, ...]] = _no_failing_backends
     """Returns the backends in which this node's server should be up and is not."""
-    waits_for_others: Callable[[View, str], bool] = _waits_for_nobody
+    waits_for_others: Callable[[View, str], bool] = _never_waits
     """Returns whether a unit keeps restarting only because too few other nodes are available."""
-    after_falls: Callable[[View, str], Remedy | None] = _nothing_helps
+    after_falls: Callable[[View, str], RepairAction | None] = _no_repair_action
     """Returns the repair action for a unit in a restart loop."""
     advice_after_falls: Callable[[View, str], str] = _no_advice
     """Returns advice for a restart loop, which is appended to the ``journalctl`` command."""

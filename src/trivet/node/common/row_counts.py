@@ -7,8 +7,8 @@ from collections.abc import Callable, Mapping
 
 from trivet.node.common.sql import identifier, literal
 
-AT_ONCE = 100
-SHOWN = 5
+BATCH_SIZE = 100
+MAX_DIFFERENCES = 5
 
 
 def row_counts(query: Callable[[str], str], database: str) -> dict[str, int]:
@@ -19,15 +19,15 @@ def row_counts(query: Callable[[str], str], database: str) -> dict[str, int]:
     )
     names = [bytes.fromhex(name).decode() for name in listed.split()]
     counts: list[int] = []
-    for start in range(0, len(names), AT_ONCE):
-        tables = (f"{identifier(database)}.{identifier(name)}" for name in names[start : start + AT_ONCE])
+    for start in range(0, len(names), BATCH_SIZE):
+        tables = (f"{identifier(database)}.{identifier(name)}" for name in names[start : start + BATCH_SIZE])
         counts += map(int, query("; ".join(f"SELECT COUNT(*) FROM {table}" for table in tables)).split())
     return dict(zip(names, counts, strict=True))
 
 
-def count_differences(expected: Mapping[str, int], found: Mapping[str, int]) -> str:
+def count_differences(expected: Mapping[str, int], actual: Mapping[str, int]) -> str:
     """Describe the first tables whose counts differ. Return an empty string if all match."""
-    differing = [name for name, count in expected.items() if found.get(name) != count]
+    differing = [name for name, count in expected.items() if actual.get(name) != count]
     return "; ".join(
-        f"{name} has {found.get(name, 'no')} rows instead of {expected[name]}" for name in differing[:SHOWN]
+        f"{name} has {actual.get(name, 'no')} rows instead of {expected[name]}" for name in differing[:MAX_DIFFERENCES]
     )

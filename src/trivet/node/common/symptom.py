@@ -16,14 +16,14 @@ from typing import Any
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.facts import NodeFacts
 
-DOWN_LOOKS = 2
+DOWN_CHECKS = 2
 """systemd restarts a crashed unit within seconds, so the agent handles only units that stay down."""
-HUNG_LOOKS = 4
-DISTURBED_LOOKS = 6
+HUNG_CHECKS = 4
+TRANSIENT_CHECKS = 6
 """For problems that often resolve themselves, such as a member that rejoins or a limit that a run is about to lift."""
-OUTAGE_LOOKS = 3
+OUTAGE_CHECKS = 3
 DOWN = ("inactive", "failed")
-SILENCE = re.compile(
+UNRESPONSIVE_ERROR = re.compile(
     r"timed out|did not end in|still hangs|no answer in|ERROR 20\d\d|refuses connections|nobody listens|not mounted"
     r"|no response from .* within|nothing is listening|connection closed by|Resource temporarily unavailable"
     r"|closed the connection|closed connection|reset by peer|Connection failed|Transport endpoint is not connected"
@@ -38,7 +38,7 @@ KILL = "kill"
 
 
 @dataclass(frozen=True)
-class Remedy:
+class RepairAction:
     """A repair action and its arguments, such as units, or an instance and an address."""
 
     kind: str
@@ -56,7 +56,7 @@ class Symptom:
     reason: str
     looks: int
     """The number of consecutive checks that must detect it before the agent acts."""
-    remedy: Remedy | None = None
+    remedy: RepairAction | None = None
     cluster_wide: bool = False
     """Every node detects it, but only one repairs it and sends the alert."""
     each_its_part: bool = False
@@ -101,8 +101,10 @@ def stopped(view: View, service: str, units: tuple[str, ...]) -> Iterator[Sympto
     for unit in units:
         if view.state(unit) in DOWN:
             reason = f"{unit} is not running (unit {view.state(unit)})"
-            remedy = Remedy(START, (unit,))
-            yield Symptom(service=service, subject=unit, problem="down", reason=reason, looks=DOWN_LOOKS, remedy=remedy)
+            remedy = RepairAction(START, (unit,))
+            yield Symptom(
+                service=service, subject=unit, problem="down", reason=reason, looks=DOWN_CHECKS, remedy=remedy
+            )
 
 
 def hung(
@@ -111,10 +113,10 @@ def hung(
     units: tuple[str, ...],
     error: str | None,
     serves: Callable[[NodeFacts], bool],
-    looks: int = HUNG_LOOKS,
+    looks: int = HUNG_CHECKS,
 ) -> Iterator[Symptom]:
     """Yield a symptom if the units are active but not responding. They are killed only if a peer has the service."""
-    if error is None or not SILENCE.search(error) or any(view.state(unit) != "active" for unit in units):
+    if error is None or not UNRESPONSIVE_ERROR.search(error) or any(view.state(unit) != "active" for unit in units):
         return
     elsewhere = view.served_elsewhere(serves)
     unit = units[0]
@@ -125,7 +127,7 @@ def hung(
         reason=f"{unit} is running but not responding: {error}"
         + ("" if elsewhere else "; no other node provides the service"),
         looks=looks,
-        remedy=Remedy(KILL, units) if elsewhere else None,
+        remedy=RepairAction(KILL, units) if elsewhere else None,
         alone=True,
         next_command=None if elsewhere else f"ssh {view.config.address} systemctl restart {unit}",
     )

@@ -7,12 +7,12 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 
-from trivet.node.health.desired_state import DesiredState, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, ExpectedNode
 from trivet.node.health.facts import ClusterFacts, Drain, Flag, LeaseMode, NodeFacts, ServiceFacts, Unreachable, Vote
 from trivet.node.health.findings import Finding, State
-from trivet.node.specs.contract import SettingValues
+from trivet.node.specs.service_spec import SettingValues
 
-COMING_OR_GOING = ("activating", "reloading", "deactivating")
+TRANSITIONAL_STATES = ("activating", "reloading", "deactivating")
 """Transitional states of a systemd unit."""
 NOT_RUNNING = ("inactive", "failed", "masked")
 """States of a systemd unit without a process."""
@@ -31,13 +31,13 @@ class Cluster:
 
     def members(self) -> Iterator[tuple[str, NodeFacts]]:
         """Yield the service nodes that responded, in order."""
-        yield from self._answering(self.expectation.nodes)
+        yield from self._responding(self.expectation.nodes)
 
     def machines(self) -> Iterator[tuple[str, NodeFacts]]:
         """Yield the service nodes that responded, then the web nodes."""
-        yield from self._answering(self.expectation.machines)
+        yield from self._responding(self.expectation.machines)
 
-    def _answering(self, nodes: Iterable[NodeExpectation]) -> Iterator[tuple[str, NodeFacts]]:
+    def _responding(self, nodes: Iterable[ExpectedNode]) -> Iterator[tuple[str, NodeFacts]]:
         for node in nodes:
             facts = self.facts.get(node.name)
             if isinstance(facts, NodeFacts):
@@ -65,20 +65,20 @@ class Cluster:
         votes = (facts.host.vote for _, facts in self.members() if facts.host.vote)
         return next((vote for vote in votes if vote.owner == owner), None)
 
-    def flag_words(self, flag: Flag, what: str) -> tuple[str, str | None]:
+    def describe_flag(self, flag: Flag, effect: str) -> tuple[str, str | None]:
         """Describe a flag. Also return the cleanup command if the flag appears to be stale.
 
         Args:
             effect: What the flag does, such as ``drained``.
         """
-        description = f"{what} by {flag.owner}"
+        description = f"{effect} by {flag.owner}"
         if isinstance(flag, Drain) and flag.reason:
             description += f": {flag.reason}"
         lease = self.lease_of(flag.owner)
         if lease is not None:
             return f"{description}, whose run holds the lease for: {lease.purpose}", None
         if flag.expires is not None:
-            description += f", until {utc(flag.expires)}"
+            description += f", until {format_utc(flag.expires)}"
         votes = (facts.host.vote for _, facts in self.members() if facts.host.vote)
         if other := next((vote for vote in votes if vote.mode == LeaseMode.HANDS_OFF), None):
             # A run that resumes a change takes over the previous run's flags.
@@ -89,12 +89,12 @@ class Cluster:
     def clean_command(self) -> str:
         return f"trivet lock clean {self.expectation.argument}"
 
-    def absence(self, service: str, absent: frozenset[str], passing: frozenset[str]) -> State:
+    def absence(self, service: str, absent: frozenset[str], transitioning: frozenset[str]) -> State:
         """Return the state of a service whose cluster is missing the ``absent`` nodes.
 
         It is busy if each of them is drained or ``transitioning``. Otherwise, or if none is named, it is broken.
         """
-        return State.BUSY if absent and absent <= self.drained(service) | passing else State.BROKEN
+        return State.BUSY if absent and absent <= self.drained(service) | transitioning else State.BROKEN
 
     def on(self, node: str, command: str) -> str:
         """Return a shell command that runs ``command`` on a node."""
@@ -109,11 +109,13 @@ class Cluster:
         if state == "active":
             return None
         health = State.UNKNOWN if state == "unknown" else State.BROKEN
-        if state in COMING_OR_GOING:
+        if state in TRANSITIONAL_STATES:
             health = State.BUSY
         return Finding(service, node, health, f"{unit} is {state}", self.logs(node, unit))
 
-    def silent(self, service: str, node: str, facts: ServiceFacts, unit: str, state: str) -> Finding | None:
+    def unresponsive_finding(
+        self, service: str, node: str, facts: ServiceFacts, unit: str, state: str
+    ) -> Finding | None:
         """Return a finding for a service that did not respond, or None.
 
         Args:
@@ -121,7 +123,7 @@ class Cluster:
         """
         if facts.error is None:
             return None
-        if state in COMING_OR_GOING:
+        if state in TRANSITIONAL_STATES:
             return Finding(service, node, State.BUSY, f"{unit} is {state}", self.logs(node, unit))
         if facts.down or state in NOT_RUNNING:
             suffix = f" (unit {state})" if state != "unknown" else ""
@@ -130,9 +132,9 @@ class Cluster:
         return Finding(service, node, State.UNKNOWN, f"not responding: {facts.error}", self.logs(node, unit))
 
 
-def utc(moment: float) -> str:
+def format_utc(timestamp: float) -> str:
     """Format epoch seconds as a UTC date and time."""
-    return time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(moment))
+    return time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(timestamp))
 
 
 @dataclass(frozen=True)
@@ -142,11 +144,11 @@ class Rules:
     findings: Callable[[Cluster], Iterator[Finding]]
 
 
-def listed(names: Iterator[str] | frozenset[str] | tuple[str, ...] | list[str]) -> str:
+def join_names(names: Iterator[str] | frozenset[str] | tuple[str, ...] | list[str]) -> str:
     """Join names with commas, sorted and without duplicates."""
     return ", ".join(sorted(set(names)))
 
 
-def times(count: int, noun: str) -> str:
+def format_count(count: int, noun: str) -> str:
     """Format a count: ``1 shard``, ``2 shards``."""
     return f"{count} {noun}" if count == 1 else f"{count} {noun}s"

@@ -11,15 +11,15 @@ from typing import Any
 
 from trivet.node.health import formats
 from trivet.node.specs import database, files, gateway, host, redis, search
-from trivet.node.specs.contract import Machines, SettingValues
-from trivet.node.specs.registry import CONTRACTS, terms_of
+from trivet.node.specs.registry import SPECS, terms_of
+from trivet.node.specs.service_spec import Machines, SettingValues
 
 NODE_FILE = host.NODE_FILE.default
 HAPROXY_SOCKET = gateway.HAPROXY_SOCKET.default
 MARIADB_SOCKET = database.SOCKET.default
 MARIADB_DIRECTORY = database.DATA_DIRECTORY.default
 REDIS_DIRECTORY = redis.DATA_DIRECTORY.default
-HANDOVER_TABLE = gateway.HANDOVER_TABLE
+SWITCHOVER_TABLE = gateway.SWITCHOVER_TABLE
 FIREWALL_TABLE = gateway.FIREWALL_TABLE
 PENDING_DIRECTORIES = {
     "reload": host.PENDING_RELOAD_DIRECTORY.default,
@@ -95,7 +95,7 @@ class NodeConfig:
             Machines.MEMBERS: not self.web_only,
             Machines.QUORUM: not self.web_only and len(self.members) > 1,
         }
-        units = (unit for unit in self.terms.units(CONTRACTS) if runs[unit.machines])
+        units = (unit for unit in self.terms.units(SPECS) if runs[unit.machines])
         return (*map(self.terms.unit_name, units), *((HEALER_UNIT,) if self.heals else ()))
 
     @property
@@ -122,7 +122,7 @@ class NodeConfig:
                     Member(str(node["name"]), int(node["id"]), str(node["address"])) for node in data["nodes"]
                 ),
                 gateways=tuple(str(address) for address in data.get("gateways") or ()),
-                terms=terms_of(given_terms(data)),
+                terms=terms_of(configured_settings(data)),
                 redis_password=str(data.get("redis_password") or ""),
                 domain=str(data.get("domain") or "localhost"),
                 health_page=str(application.get("health_page") or "/"),
@@ -140,7 +140,7 @@ class NodeConfig:
         return cls.from_mapping(json.loads(path.read_text(encoding="utf-8")))
 
 
-def given_terms(data: Mapping[str, Any]) -> dict[str, object]:
+def configured_settings(data: Mapping[str, Any]) -> dict[str, object]:
     """Return the settings in ``node.json``. Older releases stored only the search engine, under a top-level key."""
     legacy = {search.ENGINE.name: data["search_engine"]} if data.get("search_engine") else {}
     return {**legacy, **(data.get("settings") or {})}

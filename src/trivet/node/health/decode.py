@@ -27,21 +27,21 @@ def decode(kind: Any, value: Any) -> Any:
     if origin is tuple:
         return _decode_tuple(typing.get_args(kind), value)
     if origin in (dict, Mapping):
-        return {str(key): decode(typing.get_args(kind)[1], item) for key, item in _of(dict, value).items()}
+        return {str(key): decode(typing.get_args(kind)[1], item) for key, item in _check_type(dict, value).items()}
     if kind is float:
-        return float(_of((int, float), value))
-    return _of(kind, value)
+        return float(_check_type((int, float), value))
+    return _check_type(kind, value)
 
 
 def _decode_dataclass(kind: type[_Facts], value: Any) -> _Facts:
-    data = _of(dict, value)
+    data = _check_type(dict, value)
     hints = typing.get_type_hints(kind)
     known = {item.name for item in fields(kind) if item.init}  # type: ignore[arg-type]
     return kind(**{name: decode(hints[name], data[name]) for name in known & data.keys()})
 
 
 def _decode_tuple(arguments: tuple[Any, ...], value: Any) -> tuple[Any, ...]:
-    items = _of((list, tuple), value)
+    items = _check_type((list, tuple), value)
     if len(arguments) == 2 and arguments[1] is Ellipsis:
         return tuple(decode(arguments[0], item) for item in items)
     if len(items) != len(arguments):
@@ -49,7 +49,7 @@ def _decode_tuple(arguments: tuple[Any, ...], value: Any) -> tuple[Any, ...]:
     return tuple(decode(kind, item) for kind, item in zip(arguments, items, strict=True))
 
 
-def _of(kind: Any, value: Any) -> Any:
+def _check_type(kind: Any, value: Any) -> Any:
     # bool is a subclass of int, but is never a valid number in facts.
     if not isinstance(value, kind) or (isinstance(value, bool) and kind is not bool):
         expected = kind.__name__ if isinstance(kind, type) else "/".join(option.__name__ for option in kind)

@@ -5,11 +5,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from trivet.node.specs.contract import SettingValues
+from trivet.node.specs.service_spec import SettingValues
 
 
 @dataclass(frozen=True)
-class NodeExpectation:
+class ExpectedNode:
     """A node that the environment should have.
 
     A web node that is not ``in_service`` is being added or removed, and should not be in any HAProxy.
@@ -47,7 +47,7 @@ class DesiredState:
     """
 
     environment: str
-    nodes: tuple[NodeExpectation, ...]
+    nodes: tuple[ExpectedNode, ...]
     gateways: tuple[str, ...] = ()
     """The n-th address has the n-th node as its home."""
     redis_instances: tuple[str, ...] = ("cache", "session")
@@ -55,7 +55,7 @@ class DesiredState:
     thresholds: Thresholds = field(default_factory=Thresholds)
     label: str = ""
     """The ENV argument for commands, if it differs from the environment's name."""
-    web_nodes: tuple[NodeExpectation, ...] = ()
+    web_nodes: tuple[ExpectedNode, ...] = ()
     served_by_release: bool = False
     """Whether no role installs an application, so that there is none before the first deploy."""
     checked_within_seconds: int | None = None
@@ -73,7 +73,7 @@ class DesiredState:
         return len(self.nodes)
 
     @property
-    def machines(self) -> tuple[NodeExpectation, ...]:
+    def machines(self) -> tuple[ExpectedNode, ...]:
         """All expected nodes, service nodes first."""
         return self.nodes + self.web_nodes
 

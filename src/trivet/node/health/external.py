@@ -18,7 +18,7 @@ from trivet.node.health.http import Response, exchange
 
 CALL_SECONDS = 3.0
 """The timeout of a single call."""
-_LARGEST_ANSWER = 4 * 1024 * 1024
+_MAX_RESPONSE_BYTES = 4 * 1024 * 1024
 
 
 class NoAnswer(RuntimeError):
@@ -29,7 +29,7 @@ class NotRunning(NoAnswer):
     """The service refused the connection, so it is known to be down."""
 
 
-class Late(NoAnswer):
+class QueryTimeout(NoAnswer):
     """A query timed out. The service may only be busy."""
 
 
@@ -49,7 +49,7 @@ class Deadline:
         """Return the timeout for the next call in seconds. Raise ``QueryTimeout`` if no time is left."""
         seconds = min(CALL_SECONDS, self.left())
         if seconds <= 0.01:
-            raise Late("no time left for the query")
+            raise QueryTimeout("no time left for the query")
         return seconds
 
     def units(self) -> dict[str, str]:
@@ -72,10 +72,10 @@ class Output:
     def complaint(self) -> str:
         """The first line of the error output, or else of the standard output."""
         lines = [line.strip() for line in (self.stderr + "\n" + self.stdout).splitlines() if line.strip()]
-        return lines[0] if lines else silent_end(self.code)
+        return lines[0] if lines else describe_exit(self.code)
 
 
-def silent_end(code: int) -> str:
+def describe_exit(code: int) -> str:
     """Describe the exit of a program that failed without output.
 
     Args:
@@ -158,7 +158,7 @@ def tcp_connection(address: str, port: int, deadline: Deadline) -> socket.socket
         raise NoAnswer(f"{address}:{port}: {error}") from error
 
 
-def unix_dialogue(path: Path, question: str, deadline: Deadline) -> str:
+def unix_request(path: Path, request: str, deadline: Deadline) -> str:
     """Send a request to a unix socket, and read until the server closes it.
 
     Raises:
@@ -170,10 +170,10 @@ def unix_dialogue(path: Path, question: str, deadline: Deadline) -> str:
         with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
             connection.settimeout(deadline.call())
             connection.connect(str(path))
-            connection.sendall(question.encode())
+            connection.sendall(request.encode())
             while chunk := connection.recv(65536):
                 response += chunk
-                if len(response) > _LARGEST_ANSWER:
+                if len(response) > _MAX_RESPONSE_BYTES:
                     raise NoAnswer(f"{path}: the response is too large")
                 connection.settimeout(deadline.call())
     except (ConnectionRefusedError, FileNotFoundError) as error:
@@ -209,7 +209,7 @@ def http_get(
         request_headers = {"Host": f"{address}:{port}", "Connection": "close", **(headers or {})}
         return exchange(transport, "GET", path, request_headers, timeout=deadline.call)
     except (OSError, ValueError) as error:
-        error_class = Late if isinstance(error, TimeoutError) else NoAnswer
+        error_class = QueryTimeout if isinstance(error, TimeoutError) else NoAnswer
         raise error_class(f"{address}:{port}{path}: {error or type(error).__name__}") from error
     finally:
         transport.close()

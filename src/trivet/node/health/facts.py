@@ -213,5 +213,5 @@ ClusterFacts = Mapping[str, NodeFacts | Unreachable]
 """The facts of all nodes, by node name."""
 
 
-def answering(facts: ClusterFacts) -> dict[str, NodeFacts]:
+def reachable_nodes(facts: ClusterFacts) -> dict[str, NodeFacts]:
     return {name: node for name, node in facts.items() if not isinstance(node, Unreachable)}

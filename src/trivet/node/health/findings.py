@@ -35,7 +35,7 @@ def worst(states: Iterable[State]) -> State:
     return max(states, key=lambda state: state.severity, default=State.HEALTHY)
 
 
-AS_IT_SHOULD_BE = "everything as it should be"
+HEALTHY_REASON = "everything as it should be"
 """The reason of a finding that only records a passed check. Stored reports contain this text."""
 
 
@@ -65,4 +65,4 @@ class Finding:
     @property
     def is_note(self) -> bool:
         """Whether it is healthy but has information for the operator."""
-        return self.state is State.HEALTHY and self.reason != AS_IT_SHOULD_BE
+        return self.state is State.HEALTHY and self.reason != HEALTHY_REASON

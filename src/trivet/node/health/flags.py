@@ -8,17 +8,17 @@ from typing import Any
 from trivet.node.health.facts import Flag
 
 
-def flag_of(content: Any) -> Flag:
+def parse_flag(content: Any) -> Flag:
     """Parse a flag's JSON content. Missing or invalid fields get their defaults."""
     if not isinstance(content, dict):
         return Flag()
     return Flag(
         owner=str(content.get("owner") or "unknown"),
-        since=moment(content.get("since")),
-        expires=moment(content.get("expires")),
+        since=parse_timestamp(content.get("since")),
+        expires=parse_timestamp(content.get("expires")),
     )
 
 
-def moment(value: Any) -> float | None:
+def parse_timestamp(value: Any) -> float | None:
     """Return the value as epoch seconds, or None if it is not a number."""
     return float(value) if isinstance(value, int | float) and not isinstance(value, bool) else None

@@ -9,11 +9,11 @@ from trivet.node.health.facts import HostFacts
 
 WINDOW_SECONDS = 180.0
 """Older restarts are ignored. Long enough for two starts of a service that takes a minute to fail."""
-FEWEST_FALLS = 2
+MIN_RESTARTS = 2
 """The threshold for a unit that is not active. An active one needs more restarts, because it may have recovered."""
-_FALLS_OF_ONE_THAT_IS_UP = 3
-_ON_ITS_WAY = ("activating", "deactivating", "reloading")
-_SHORTEST_CALM_SECONDS, _LONGEST_CALM_SECONDS = 15.0, 60.0
+_MIN_RESTARTS_IF_ACTIVE = 3
+_TRANSITIONAL_STATES = ("activating", "deactivating", "reloading")
+_MIN_STABLE_SECONDS, _MAX_STABLE_SECONDS = 15.0, 60.0
 
 
 @dataclass(frozen=True)
@@ -37,21 +37,21 @@ def flapping(host: HostFacts) -> dict[str, Flap]:
 def _flap(host: HostFacts, unit: str) -> Flap | None:
     state = host.units.get(unit, "unknown")
     restarts = sorted(timestamp for timestamp in host.falls[unit] if host.clock - timestamp <= WINDOW_SECONDS)
-    if state in _ON_ITS_WAY:
-        is_flapping = len(restarts) >= FEWEST_FALLS
+    if state in _TRANSITIONAL_STATES:
+        is_flapping = len(restarts) >= MIN_RESTARTS
     else:
         is_flapping = (
-            state == "active" and len(restarts) >= _FALLS_OF_ONE_THAT_IS_UP and not _over(restarts, host.clock)
+            state == "active" and len(restarts) >= _MIN_RESTARTS_IF_ACTIVE and not _has_recovered(restarts, host.clock)
         )
     return Flap(len(restarts), max(0.0, host.clock - restarts[0])) if is_flapping else None
 
 
-def _over(falls: list[float], now: float) -> bool:
+def _has_recovered(restarts: list[float], now: float) -> bool:
     """Return whether the unit has run for clearly longer than its mean time between crashes."""
-    mean_interval = (falls[-1] - falls[0]) / (len(falls) - 1)
-    return now - falls[-1] > min(max(2 * mean_interval, _SHORTEST_CALM_SECONDS), _LONGEST_CALM_SECONDS)
+    mean_interval = (restarts[-1] - restarts[0]) / (len(restarts) - 1)
+    return now - restarts[-1] > min(max(2 * mean_interval, _MIN_STABLE_SECONDS), _MAX_STABLE_SECONDS)
 
 
-def journal_of(unit: str) -> str:
+def journal_unit(unit: str) -> str:
     """Return the ``journalctl -u`` argument for a unit. PHP-FPM's unit name includes its version."""
     return "php*-fpm" if unit == "php-fpm" else unit

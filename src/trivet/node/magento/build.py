@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.magento.commands import STATIC_FOLDER, clear, generate_static_content, log, magento, remove, run
+from trivet.node.magento.commands import STATIC_DIRECTORY, clear, generate_static_content, log, magento, remove, run
 from trivet.node.magento.inputs import Inputs
 from trivet.node.specs import magento as magento_spec
 from trivet.node.specs.application import BUILT
@@ -28,7 +28,7 @@ def build(inputs: Inputs) -> None:
     """Install the packages, compile, and generate static content if that needs no database."""
     for name in STALE:
         remove(Path(name))
-    clear(STATIC_FOLDER)
+    clear(STATIC_DIRECTORY)
     clear(Path("var"))
     run(*COMPOSER, "install", "--no-dev", "--no-progress", "--prefer-dist")
     _restore_base_files()
@@ -68,7 +68,7 @@ def _restore_base_files() -> None:
     base = next(Path("vendor").glob("*/magento2-base"), None)
     if missing and base is not None:
         log(f"Copying {', '.join(missing)} and other missing files from {base}")
-        for source, target in _document(base / "composer.json").get("extra", {}).get("map", []):
+        for source, target in _read_json(base / "composer.json").get("extra", {}).get("map", []):
             if (base / source).exists() and not target.startswith("dev/"):
                 copy_missing(base / source, Path(target))
     if not Path(BASE_FILES[0]).is_file():
@@ -91,18 +91,18 @@ def copy_missing(source: Path, target: Path) -> None:
 
 def _build_theme(manifest: Path) -> None:
     directory = manifest.parent
-    script = next((name for name in BUILD_SCRIPTS if name in _document(manifest).get("scripts", {})), None)
+    script = next((name for name in BUILD_SCRIPTS if name in _read_json(manifest).get("scripts", {})), None)
     if script is None:
         raise AgentError(f"{manifest} has no script {' or '.join(BUILD_SCRIPTS)}")
     log(f"Building the theme in {directory}")
     install = "ci" if (directory / "package-lock.json").is_file() else "install"
-    run("npm", install, "--include=dev", "--no-audit", "--no-fund", folder=directory)
-    run("npm", "run", script, folder=directory)
+    run("npm", install, "--include=dev", "--no-audit", "--no-fund", directory=directory)
+    run("npm", "run", script, directory=directory)
     # Magento would publish it as static content.
     remove(directory / "node_modules")
 
 
-def _document(path: Path) -> dict[str, Any]:
+def _read_json(path: Path) -> dict[str, Any]:
     try:
         return dict(json.loads(path.read_text(encoding="utf-8-sig")))
     except (ValueError, TypeError) as error:

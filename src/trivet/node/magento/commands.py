@@ -14,12 +14,12 @@ from typing import Any
 
 from trivet.node.common.errors import AgentError
 
-STATIC_FOLDER = Path("pub/static")
-PREPROCESSED_FOLDER = Path("var/view_preprocessed")
+STATIC_DIRECTORY = Path("pub/static")
+PREPROCESSED_DIRECTORY = Path("var/view_preprocessed")
 PROGRESS = re.compile(r"^\[Progress: \d+ / \d+\]$| \d+/\d+ .*\d+% ")
 STATIC_FAILURE = re.compile("Compilation from source.* failed|Error happened during deploy process")
 """With several jobs, ``setup:static-content:deploy`` exits with 0 although a job failed."""
-MOST_JOBS = 4
+MAX_JOBS = 4
 """The maximum number of processes that generate static content. Each needs about 300 MiB."""
 
 
@@ -27,7 +27,7 @@ def log(message: str) -> None:
     print(message, flush=True)
 
 
-def run(*argv: str, label: str = "", folder: Path = Path(), failure: re.Pattern[str] | None = None) -> None:
+def run(*argv: str, label: str = "", directory: Path = Path(), failure: re.Pattern[str] | None = None) -> None:
     """Run a program and pass its output through, without the thousands of progress lines that Magento prints.
 
     Args:
@@ -38,7 +38,7 @@ def run(*argv: str, label: str = "", folder: Path = Path(), failure: re.Pattern[
     log(f"Running {label}")
     last_module = reported = ""
     streams: dict[str, Any] = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
-    with subprocess.Popen(argv, cwd=folder, encoding="utf-8", errors="replace", **streams) as process:
+    with subprocess.Popen(argv, cwd=directory, encoding="utf-8", errors="replace", **streams) as process:
         for line in map(str.strip, process.stdout or ()):
             if failure is not None and (match := failure.search(line)):
                 reported = reported or line[match.start() :]
@@ -61,17 +61,17 @@ def magento(command: str, *options: str, failure: re.Pattern[str] | None = None)
 
 def generate_static_content(*options: str) -> None:
     """Replace the static content. Templates are minified on demand, so a changed template needs no new content."""
-    clear(PREPROCESSED_FOLDER)
-    jobs = min(len(os.sched_getaffinity(0)), MOST_JOBS)
+    clear(PREPROCESSED_DIRECTORY)
+    jobs = min(len(os.sched_getaffinity(0)), MAX_JOBS)
     options = ("--force", "--no-html-minify", f"--jobs={jobs}", *options)
-    with _emptied(STATIC_FOLDER):
+    with _emptied(STATIC_DIRECTORY):
         magento("setup:static-content:deploy", *options, failure=STATIC_FAILURE)
 
 
 @contextmanager
-def _emptied(folder: Path) -> Iterator[None]:
+def _emptied(directory: Path) -> Iterator[None]:
     """Empty a directory, and restore its content after a failure: in a branch, the active release still needs it."""
-    saved = folder / ".previous"
+    saved = directory / ".previous"
     # If it exists, an earlier attempt was killed, and the directory has only that attempt's partial content.
     if not saved.is_dir():
         saved.mkdir(parents=True)
@@ -85,7 +85,7 @@ def _emptied(folder: Path) -> Iterator[None]:
         for path in _entries_except(saved):
             remove(path)
         for path in list(saved.iterdir()):
-            path.rename(folder / path.name)
+            path.rename(directory / path.name)
         saved.rmdir()
         raise
     remove(saved)
@@ -95,9 +95,9 @@ def _entries_except(excluded: Path) -> list[Path]:
     return [path for path in excluded.parent.iterdir() if path != excluded]
 
 
-def clear(folder: Path) -> None:
+def clear(directory: Path) -> None:
     """Remove the content of a directory, which may be a mount point or be absent."""
-    for path in folder.iterdir() if folder.is_dir() else ():
+    for path in directory.iterdir() if directory.is_dir() else ():
         remove(path)
 
 

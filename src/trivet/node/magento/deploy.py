@@ -15,8 +15,8 @@ from trivet.node.common.errors import AgentError
 from trivet.node.magento import env_php
 from trivet.node.magento.build import copy_missing
 from trivet.node.magento.commands import (
-    PREPROCESSED_FOLDER,
-    STATIC_FOLDER,
+    PREPROCESSED_DIRECTORY,
+    STATIC_DIRECTORY,
     clear,
     generate_static_content,
     log,
@@ -24,9 +24,9 @@ from trivet.node.magento.commands import (
     remove,
 )
 from trivet.node.magento.database import ShopDatabase, State
-from trivet.node.magento.env_php import Values, nested
+from trivet.node.magento.env_php import Values, get_nested
 from trivet.node.magento.inputs import Inputs
-from trivet.node.services.application.magento import CLOSED, SETTINGS, SETTINGS_FOLDER
+from trivet.node.services.application.magento import MAINTENANCE_FLAG, SETTINGS, SETTINGS_DIRECTORY
 from trivet.node.services.application.shell import client_options
 from trivet.node.services.application.sql import Database
 from trivet.node.specs import magento as magento_spec
@@ -39,12 +39,14 @@ KEY_LENGTH = 32
 def deploy(inputs: Inputs) -> None:
     """Write ``env.php``, install or upgrade the database, and provide the static content."""
     previous = env_php.read()
-    wanted_prefix = nested(inputs.settings, "env", "db", "table_prefix") or nested(previous, "db", "table_prefix")
+    wanted_prefix = get_nested(inputs.settings, "env", "db", "table_prefix") or get_nested(
+        previous, "db", "table_prefix"
+    )
     database = ShopDatabase(Database(inputs.database["path"], "", client_options(inputs.database)), wanted_prefix or "")
     state = database.state()
     key = _encryption_key(inputs, previous, database, state)
     _copy_built_files()
-    values = env_php.computed(
+    values = env_php.compute_values(
         inputs,
         previous,
         key=key,
@@ -53,7 +55,7 @@ def deploy(inputs: Inputs) -> None:
         search=_search_settings(inputs),
     )
     # These are minified templates of the previous release.
-    clear(PREPROCESSED_FOLDER)
+    clear(PREPROCESSED_DIRECTORY)
     if state is State.INSTALLED:
         _update(inputs, database, values)
     else:
@@ -71,7 +73,7 @@ def static(_inputs: Inputs) -> None:
 
 
 def _encryption_key(inputs: Inputs, previous: Values, database: ShopDatabase, state: State) -> str:
-    if key := nested(previous, "crypt", "key") or inputs.variable("CRYPT_KEY"):
+    if key := get_nested(previous, "crypt", "key") or inputs.variable("CRYPT_KEY"):
         return str(key)
     # The same at every attempt: a first deploy can fail after the installation, and its env.php is then discarded.
     key = inputs.secret("encryption key")[:KEY_LENGTH]
@@ -85,7 +87,7 @@ def _encryption_key(inputs: Inputs, previous: Values, database: ShopDatabase, st
 
 def _copy_built_files() -> None:
     """Copy this release's ``app/etc`` into the mount, and add the repository's media files."""
-    built, mounted = Path(BUILT, SETTINGS_FOLDER), Path(SETTINGS_FOLDER)
+    built, mounted = Path(BUILT, SETTINGS_DIRECTORY), Path(SETTINGS_DIRECTORY)
     for path in mounted.iterdir():
         # Magento reads every *di.xml in this directory, including any that the release has removed.
         if not (built / path.name).exists() and not path.name.startswith(SETTINGS) and path.suffix == ".xml":
@@ -135,7 +137,7 @@ def _install(inputs: Inputs, database: ShopDatabase, values: Values) -> None:
             *_administrator(inputs),
         )
     finally:
-        remove(Path(CLOSED))
+        remove(Path(MAINTENANCE_FLAG))
     magento("app:config:import")
     magento("indexer:set-mode", "schedule")
     magento("indexer:reindex")
@@ -161,7 +163,7 @@ def _administrator(inputs: Inputs) -> list[str]:
 
 
 def _update(inputs: Inputs, database: ShopDatabase, values: Values) -> None:
-    before, now = nested(values, "trivet", "hosts") or {}, inputs.hosts
+    before, now = get_nested(values, "trivet", "hosts") or {}, inputs.hosts
     # A new branch has the addresses of its parent, and an operator may change trivet_domains.
     if renamed := {old: now[route] for route, old in before.items() if route != "{all}" and now.get(route, old) != old}:
         log(f"Updating the base URLs: {', '.join(f'{old} to {new}' for old, new in renamed.items())}")
@@ -177,6 +179,6 @@ def _update(inputs: Inputs, database: ShopDatabase, values: Values) -> None:
 
 
 def _link_built_static_content() -> None:
-    clear(STATIC_FOLDER)
-    for path in Path(BUILT, STATIC_FOLDER).absolute().iterdir():
-        (STATIC_FOLDER / path.name).symlink_to(path)
+    clear(STATIC_DIRECTORY)
+    for path in Path(BUILT, STATIC_DIRECTORY).absolute().iterdir():
+        (STATIC_DIRECTORY / path.name).symlink_to(path)

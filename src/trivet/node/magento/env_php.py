@@ -18,7 +18,7 @@ from trivet.node.specs.magento import ENV_FILE
 
 Values = dict[str, Any]
 
-KEPT = ("install", "cache_types", "downloadable_domains", "cron", "trivet")
+PRESERVED_KEYS = ("install", "cache_types", "downloadable_domains", "cron", "trivet")
 """Keys that Magento, an operator or an earlier deploy has set. All others are computed at every deploy."""
 SESSION_DATABASE, CACHE_DATABASE, PAGE_CACHE_DATABASE = 0, 1, 2
 MAX_MESSAGES = 1000
@@ -26,7 +26,7 @@ FRONT_NAME = re.compile(r"[A-Za-z0-9_-]+")
 FILE_MODE = 0o640
 
 
-def computed(
+def compute_values(
     inputs: Inputs, previous: Values, *, key: str, table_prefix: str, cache_prefix: str, search: Values
 ) -> Values:
     """Compute the content of ``env.php`` for this deploy. Pure.
@@ -38,7 +38,7 @@ def computed(
         search: See :func:`search_settings`.
     """
     values: Values = {
-        **{name: previous[name] for name in KEPT if name in previous},
+        **{name: previous[name] for name in PRESERVED_KEYS if name in previous},
         "MAGE_MODE": "production",
         "backend": {"frontName": _front_name(inputs, previous)},
         "crypt": {"key": key},
@@ -94,7 +94,7 @@ def merged(base: Values, overrides: Mapping[str, Any]) -> Values:
     return result
 
 
-def nested(values: Any, *path: str) -> Any:
+def get_nested(values: Any, *path: str) -> Any:
     """Return the value at a path of keys, or None."""
     for name in path:
         values = values.get(name) if isinstance(values, dict) else None
@@ -135,7 +135,7 @@ def _front_name(inputs: Inputs, previous: Values) -> str:
     name = inputs.variable("ADMIN_URL").strip("/")
     if name and not FRONT_NAME.fullmatch(name):
         raise AgentError(f"the variable ADMIN_URL is {name!r}; it must be one path segment, such as backoffice")
-    return str(name or nested(previous, "backend", "frontName") or f"admin_{inputs.secret('admin path')[:8]}")
+    return str(name or get_nested(previous, "backend", "frontName") or f"admin_{inputs.secret('admin path')[:8]}")
 
 
 def _connection(database: Endpoint) -> Values:

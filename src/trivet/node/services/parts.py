@@ -12,14 +12,14 @@ from typing import TypeVar
 
 from trivet.node.specs.registry import SERVICES
 
-FOLDERS = ("proxy", *SERVICES)
+PACKAGES = ("proxy", *SERVICES)
 """In dependency order."""
-IN_FOLDER = "trivet.node.services.{folder}.{module}"
+MODULE_TEMPLATE = "trivet.node.services.{folder}.{module}"
 
 _Part = TypeVar("_Part")
 
 
-def parts(module: str, kind: type[_Part], place: str = IN_FOLDER) -> dict[str, _Part]:
+def parts(module: str, kind: type[_Part], template: str = MODULE_TEMPLATE) -> dict[str, _Part]:
     """Return the part of each service that has one, by package name.
 
     Args:
@@ -28,13 +28,13 @@ def parts(module: str, kind: type[_Part], place: str = IN_FOLDER) -> dict[str, _
         template: The module path template, for parts that belong to the controller.
     """
     loaded = {}
-    for package in having(module, place):
-        part = getattr(importlib.import_module(place.format(folder=package, module=module)), module.upper())
+    for package in packages_with(module, template):
+        part = getattr(importlib.import_module(template.format(folder=package, module=module)), module.upper())
         if not isinstance(part, kind):
             raise TypeError(f"{module.upper()} of {package} is not a {kind.__name__}")
         loaded[package] = part
     return loaded
 
 
-def having(module: str, place: str = IN_FOLDER) -> list[str]:
-    return [package for package in FOLDERS if importlib.util.find_spec(place.format(folder=package, module=module))]
+def packages_with(module: str, template: str = MODULE_TEMPLATE) -> list[str]:
+    return [package for package in PACKAGES if importlib.util.find_spec(template.format(folder=package, module=module))]

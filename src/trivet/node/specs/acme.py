@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.contract import Contract, Place, Switch
+from trivet.node.specs.service_spec import Place, ServiceSpec, Switch
 
 ENABLED = Switch(
     name="acme_enabled",
@@ -25,4 +25,4 @@ STATE_FILE = Place(
     what="time and error of this node's last renewal check",
 )
 
-CONTRACT = Contract(service="acme", places=(SETTINGS_FILE, STATE_FILE), enabled=ENABLED, secrets=("acme_secret",))
+SPEC = ServiceSpec(service="acme", places=(SETTINGS_FILE, STATE_FILE), enabled=ENABLED, secrets=("acme_secret",))

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.contract import Contract, Place
+from trivet.node.specs.service_spec import Place, ServiceSpec
 
 RELEASES = Place(
     name="releases_directory", default=Path("/srv/releases"), what="the code of each release, owned by root"
@@ -28,7 +28,7 @@ GENERATED = Place(
 SOCKETS = Place(name="instances_sockets", default=Path("/run/trivet-app"), what="sockets between nginx and an instance")
 STORE = ".trivet"
 """Directory on the shared volume with the release archives and the environment's instance. Readable by root only."""
-OWN = ".instances"
+PRIVATE_MOUNTS = ".instances"
 """Directory on the shared volume with one private subdirectory per instance."""
 UNIT = "trivet-app@"
 """The systemd template unit for instances."""
@@ -43,10 +43,10 @@ SHARED_MEMORY_MIB = 256
 STEPS = 5
 """The version of the deploy steps that an agent supports. Increment it for each step that older agents lack."""
 
-CONTRACT = Contract(
+SPEC = ServiceSpec(
     service="application", places=(RELEASES, INSTANCES, LOCAL, GENERATED, SOCKETS), secrets=("application_key",)
 )
 
 
-def is_own(source: str) -> bool:
-    return source.startswith(f"{GENERATED.default}/") or f"/{OWN}/" in source
+def is_instance_private(source: str) -> bool:
+    return source.startswith(f"{GENERATED.default}/") or f"/{PRIVATE_MOUNTS}/" in source

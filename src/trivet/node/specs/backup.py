@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.contract import Contract, Name, Place, Switch
+from trivet.node.specs.service_spec import Name, Place, ServiceSpec, Switch
 
 ENABLED = Switch(
     name="backup_enabled",
@@ -30,13 +30,13 @@ FLAGS_DIRECTORY = Place(
 BINARY_LOG = Name(
     name="backup_binary_log", default="binlog", what="base name of MariaDB's binary logs, in its data directory"
 )
-FOLDER = "backup"
+SHARED_STATE_DIRECTORY = "backup"
 """Directory for backup state that all nodes share, under the application's store on the shared volume."""
 
 NO_BACKUPS = "Production has no backups"
-NO_BACKUPS_REMEDY = f"configure a repository and set {ENABLED.name}: docs/how-to/backups.md"
+NO_BACKUPS_HINT = f"configure a repository and set {ENABLED.name}: docs/how-to/backups.md"
 
-CONTRACT = Contract(
+SPEC = ServiceSpec(
     service="backup",
     places=(SETTINGS_FILE, DIRECTORY, FLAGS_DIRECTORY),
     names=(BINARY_LOG,),

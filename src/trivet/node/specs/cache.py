@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.contract import Backend, Contract, Listen, Name, Peer, Place, Port, Switch, Unit
+from trivet.node.specs.service_spec import Backend, Listen, Name, Peer, Place, Port, ServiceSpec, Switch, Unit
 
 ENABLED = Switch(
     name="cache_enabled",
@@ -49,7 +49,7 @@ SETTINGS_FILE = Place(
 VARNISH_UNIT, RELAY_UNIT = "varnish", "trivet-purge"
 BACKEND = Backend(name="cache", servers=PORT, asks="cache", chooses="by a hash of the path")
 
-CONTRACT = Contract(
+SPEC = ServiceSpec(
     service="cache",
     units=(Unit(name=VARNISH_UNIT), Unit(name=RELAY_UNIT)),
     ports=(PORT, ADMIN_PORT, ORIGIN_PORT, PURGE_PORT, RELAY_PORT),

@@ -5,9 +5,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.contract import Backend, Contract, Listen, NameBy, Peer, Place, Port, Unit
 from trivet.node.specs.debian import DEFAULT, by_release
 from trivet.node.specs.host import DEBIAN_RELEASE
+from trivet.node.specs.service_spec import Backend, Listen, NameBy, Peer, Place, Port, ServiceSpec, Unit
 
 SERIES = NameBy(
     name="database_series",
@@ -93,7 +93,7 @@ READER = Backend(
     local=Port(name="database_reader_port", default=3304, what="HAProxy → database reader", listens=(Listen.LOCAL,)),
 )
 
-CONTRACT = Contract(
+SPEC = ServiceSpec(
     service="database",
     units=(Unit(name="mariadb"),),
     ports=(PORT, REPLICATION_PORT, IST_PORT, SST_PORT),

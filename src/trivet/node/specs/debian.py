@@ -89,10 +89,10 @@ def release_of_version(version: str) -> Release | None:
     return release_where(lambda release: release.version == version)
 
 
-def by_release(fact: Callable[[Release], str]) -> dict[str, str]:
+def by_release(get_value: Callable[[Release], str]) -> dict[str, str]:
     """Map each release's codename to one of its properties."""
-    return {name: fact(release) for name, release in RELEASES.items()}
+    return {name: get_value(release) for name, release in RELEASES.items()}
 
 
-def release_where(fact: Callable[[Release], bool]) -> Release | None:
-    return next((release for release in RELEASES.values() if fact(release)), None)
+def release_where(predicate: Callable[[Release], bool]) -> Release | None:
+    return next((release for release in RELEASES.values() if predicate(release)), None)

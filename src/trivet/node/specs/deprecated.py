@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-WORDS = {"galera": "database", "elasticsearch": "search", "gluster": "files", "glusterfs": "files"}
+SERVICE_NAMES = {"galera": "database", "elasticsearch": "search", "gluster": "files", "glusterfs": "files"}
 """Service names in ``trivet recover`` and ``trivet-agent``."""
 SCENARIOS = {"glusterfs-split-brain": "files-split-brain"}
 ROLES = {"elasticsearch": "search", "glusterfs": "files", "mariadb_galera": "database"}

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.contract import Contract, Listen, Name, Peer, Place, Port, Switch, Unit
+from trivet.node.specs.service_spec import Listen, Name, Peer, Place, Port, ServiceSpec, Switch, Unit
 
 GDNSD, RFC2136, COMMAND = "gdnsd", "rfc2136", "command"
 ENABLED = Switch(
@@ -62,7 +62,7 @@ CHALLENGE_PROGRAM = Place(
 )
 SERVER_UNIT, WATCHER_UNIT = "gdnsd", "trivet-dns"
 
-CONTRACT = Contract(
+SPEC = ServiceSpec(
     service="dns",
     units=(Unit(name=WATCHER_UNIT), Unit(name=SERVER_UNIT, only=(PUBLISHER, GDNSD))),
     ports=(PORT, WATCHER_PORT),

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.contract import Contract, Name, Place, Switch
+from trivet.node.specs.service_spec import Name, Place, ServiceSpec, Switch
 
 ENABLED = Switch(
     name="edge_enabled",
@@ -24,6 +24,6 @@ LINK_NAME = Name(
 )
 ADDRESS = Name(name="edge_local_address", default="127.0.0.81", what="where Varnish and the relay of an edge listen")
 
-CONTRACT = Contract(
+SPEC = ServiceSpec(
     service="edge", places=(LINK_FILE,), names=(LINK_NAME, ADDRESS), enabled=ENABLED, secrets=("edge_secret",)
 )

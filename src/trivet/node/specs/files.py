@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.contract import Contract, Listen, Machines, Name, Peer, Place, Port, Unit
+from trivet.node.specs.service_spec import Listen, Machines, Name, Peer, Place, Port, ServiceSpec, Unit
 
 MANAGEMENT_PORT = Port(
     name="files_management_port",
@@ -28,7 +28,7 @@ BRICK = Place(
     name="files_brick", default=Path("/srv/glusterfs/shared/brick"), what="the node's copy of the volume", setting=True
 )
 
-CONTRACT = Contract(
+SPEC = ServiceSpec(
     service="files",
     units=(Unit(name="trivet-shared", machines=Machines.ALL), Unit(name="glusterd")),
     ports=(MANAGEMENT_PORT, BRICK_PORTS),

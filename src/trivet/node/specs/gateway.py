@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.contract import Contract, Days, Listen, Machines, Name, Peer, Place, Port, Unit
+from trivet.node.specs.service_spec import Days, Listen, Machines, Name, Peer, Place, Port, ServiceSpec, Unit
 
 ARP, BALANCER = "arp", "balancer"
 PLANNED_MODES = ("provider", "fixed")
@@ -138,14 +138,14 @@ CERTIFICATE_RENEWAL_DAYS = Days(
     setting=True,
     changeable=True,
 )
-HANDOVER_BACKEND = "handover"
+SWITCHOVER_BACKEND = "handover"
 """Has one server as a switch for each backend with a hold port. Maintenance sends new connections to that port."""
-HANDOVER_TABLE = ("inet", "trivet_handover")
+SWITCHOVER_TABLE = ("inet", "trivet_handover")
 """The agent's nftables table. It exists only while a gateway address is forwarded."""
 FIREWALL_TABLE = ("inet", "trivet")
 """The nftables table that the role ``base`` loads on every node. It cannot be turned off."""
 
-CONTRACT = Contract(
+SPEC = ServiceSpec(
     service="gateway",
     units=(Unit(name="haproxy", machines=Machines.ALL), Unit(name="keepalived", only=(MODE, ARP))),
     ports=(

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.contract import Contract, Listen, Machines, Name, NameBy, Peer, Place, Port, Unit
 from trivet.node.specs.debian import DEFAULT, RELEASES, by_release
+from trivet.node.specs.service_spec import Listen, Machines, Name, NameBy, Peer, Place, Port, ServiceSpec, Unit
 
 DEBIAN_RELEASE = Name(
     name="base_debian_release",
@@ -119,7 +119,7 @@ HEAL_MEMORY_FILE = Place(
     what="the healer's incidents and repair attempts since boot",
 )
 
-CONTRACT = Contract(
+SPEC = ServiceSpec(
     service="host",
     units=(Unit(name="trivet-agent", machines=Machines.ALL),),
     ports=(SSH_PORT, AGENT_PORT, AGENT_CHANNEL_PORT, MAIL_PORT),

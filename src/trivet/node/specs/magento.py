@@ -20,7 +20,7 @@ TAILWIND = "app/design/frontend/*/*/web/tailwind/package.json"
 """Themes, such as Hyvä's, whose CSS is built by npm."""
 
 
-def runs(hook: str, command: str) -> bool:
+def hook_calls(hook: str, command: str) -> bool:
     """Return whether a hook calls ``trivet-magento COMMAND``."""
     return re.search(rf"^[^#\n]*(?<![\w.-]){PROGRAM}[ \t]+{command}(?![\w-])", hook, re.MULTILINE) is not None
 

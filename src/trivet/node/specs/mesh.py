@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from trivet.node.specs.contract import Contract, Listen, Machines, Name, Peer, Port, Switch, Unit
+from trivet.node.specs.service_spec import Listen, Machines, Name, Peer, Port, ServiceSpec, Switch, Unit
 
 ENABLED = Switch(
     name="mesh_enabled",
@@ -23,7 +23,7 @@ PORT = Port(
 INTERFACE = Name(name="mesh_interface", default="trivet0", what="interface of the mesh")
 UNIT = "trivet-mesh"
 
-CONTRACT = Contract(
+SPEC = ServiceSpec(
     service="mesh",
     units=(Unit(name=UNIT, machines=Machines.ALL),),
     ports=(PORT,),

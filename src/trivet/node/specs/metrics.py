@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.contract import Contract, Listen, Machines, Name, Peer, Place, Port, Switch, Unit
+from trivet.node.specs.service_spec import Listen, Machines, Name, Peer, Place, Port, ServiceSpec, Switch, Unit
 
 ENABLED = Switch(
     name="metrics_enabled",
@@ -58,7 +58,7 @@ SLOW_LOG = Place(
 RECORDER_UNIT, STORE_UNIT = "trivet-metrics", "trivet-metrics-store"
 INTERVAL_SECONDS = 15
 
-CONTRACT = Contract(
+SPEC = ServiceSpec(
     service="metrics",
     units=(Unit(name=RECORDER_UNIT, machines=Machines.ALL), Unit(name=STORE_UNIT)),
     ports=(PORT,),

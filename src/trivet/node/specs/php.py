@@ -57,7 +57,7 @@ NOT_IN_DEBIAN = {BOOKWORM.name: ("inotify", "zstd"), TRIXIE.name: ("imap", "tide
 """The packages that a Debian release lacks."""
 BY_KEY = {"blackfire": "php_fpm_blackfire_server_token", "newrelic": "php_fpm_newrelic_license"}
 """Extensions that are enabled by setting an inventory variable. Builds are environment-independent and need none."""
-UNSERVED = {
+UNSUPPORTED = {
     "ioncube": "a proprietary loader",
     "sourceguardian": "a proprietary loader",
 }
@@ -74,7 +74,7 @@ class Availability(StrEnum):
     UNAVAILABLE = "unavailable"
 
 
-def canonical(name: str) -> str:
+def normalize_extension(name: str) -> str:
     """Normalize an extension name from a project file or Composer."""
     plain = name.lower().removeprefix("ext-").replace("-", "_").replace(" ", "_")
     return ALIASES.get(plain, plain)
@@ -86,10 +86,10 @@ def availability(name: str, version: str, *, from_source: bool) -> Availability:
     Args:
         from_source: Whether ``php_source`` supplies that version. Otherwise only Debian's packages count.
     """
-    name = canonical(name)
+    name = normalize_extension(name)
     if name in BY_KEY:
         return Availability.BY_KEY
-    if name in UNSERVED:
+    if name in UNSUPPORTED:
         return Availability.UNSERVED
     package = PACKAGE_OF.get(name, name)
     if is_compiled_in(name, version) or package in WITH_INTERPRETER:
@@ -112,9 +112,9 @@ def loaded_extensions(version: str, wanted: Iterable[str], disabled: Iterable[st
 
     An extension that another loaded one requires is kept. Names without a known package are skipped.
     """
-    names = (*WITH_INTERPRETER, *MAGENTO_EXTENSIONS, *map(canonical, wanted))
+    names = (*WITH_INTERPRETER, *MAGENTO_EXTENSIONS, *map(normalize_extension, wanted))
     selected = {extension for name in names for extension in PACKAGES.get(PACKAGE_OF.get(name, name), ())}
-    selected -= {extension for name in disabled for extension in _named_by(name)}
+    selected -= {extension for name in disabled for extension in _resolve_extensions(name)}
     selected |= {required for extension in selected for required in REQUIRES.get(extension, ())}
     return tuple(sorted(extension for extension in selected if not is_compiled_in(extension, version)))
 
@@ -125,17 +125,17 @@ def not_disabled(version: str, wanted: Iterable[str], disabled: Iterable[str]) -
     loaded = loaded_extensions(version, wanted, disabled)
     reasons = {}
     for name in disabled:
-        dependents = [other for other in loaded if set(_named_by(name)) & set(REQUIRES.get(other, ()))]
-        if is_compiled_in(canonical(name), version):
+        dependents = [other for other in loaded if set(_resolve_extensions(name)) & set(REQUIRES.get(other, ()))]
+        if is_compiled_in(normalize_extension(name), version):
             reasons[name] = f"it is compiled into PHP {version}"
         elif dependents:
             reasons[name] = f"it is required by {', '.join(dependents)}"
     return reasons
 
 
-def _named_by(name: str) -> tuple[str, ...]:
+def _resolve_extensions(name: str) -> tuple[str, ...]:
     """Return the extension with this name, or else the extensions of the package with this name."""
-    name = canonical(name)
+    name = normalize_extension(name)
     return (name,) if name in PACKAGE_OF else PACKAGES.get(name, ())
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.contract import Backend, Contract, Listen, Name, Peer, Place, Port, Switch, Unit
+from trivet.node.specs.service_spec import Backend, Listen, Name, Peer, Place, Port, ServiceSpec, Switch, Unit
 
 ENABLED = Switch(
     name="rabbitmq_enabled",
@@ -52,7 +52,7 @@ BROKER = Backend(
     local=Port(name="rabbitmq_local_port", default=5672, what="HAProxy → RabbitMQ", listens=(Listen.LOCAL,)),
 )
 
-CONTRACT = Contract(
+SPEC = ServiceSpec(
     service="rabbitmq",
     units=(Unit(name="rabbitmq-server"),),
     ports=(PORT, DISTRIBUTION_PORT, EPMD_PORT),

@@ -5,9 +5,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.contract import Backend, Contract, Listen, Machines, NameBy, Peer, Place, Port, Unit
 from trivet.node.specs.debian import DEFAULT, by_release
 from trivet.node.specs.host import DEBIAN_RELEASE
+from trivet.node.specs.service_spec import Backend, Listen, Machines, NameBy, Peer, Place, Port, ServiceSpec, Unit
 
 CACHE_PORT = Port(
     name="redis_cache_port",
@@ -100,7 +100,7 @@ def _replica(instance: str, servers: Port, local: int) -> Backend:
     )
 
 
-CONTRACT = Contract(
+SPEC = ServiceSpec(
     service="redis",
     units=(Unit(name="redis-cache"), Unit(name="redis-session"), Unit(name="redis-sentinel", machines=Machines.QUORUM)),
     ports=(CACHE_PORT, SESSION_PORT, SENTINEL_PORT),

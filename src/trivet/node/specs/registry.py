@@ -26,41 +26,50 @@ from trivet.node.specs import (
     solr,
     web,
 )
-from trivet.node.specs.contract import FIRST_OUTGOING_PORT, Backend, Contract, Peer, Place, Port, SettingValues, Term
-
-CONTRACTS: tuple[Contract, ...] = (
-    gateway.CONTRACT,
-    dns.CONTRACT,
-    acme.CONTRACT,
-    edge.CONTRACT,
-    cache.CONTRACT,
-    web.CONTRACT,
-    application.CONTRACT,
-    database.CONTRACT,
-    redis.CONTRACT,
-    search.CONTRACT,
-    solr.CONTRACT,
-    rabbitmq.CONTRACT,
-    files.CONTRACT,
-    backup.CONTRACT,
-    metrics.CONTRACT,
-    mesh.CONTRACT,
-    host.CONTRACT,
+from trivet.node.specs.service_spec import (
+    FIRST_EPHEMERAL_PORT,
+    Backend,
+    Peer,
+    Place,
+    Port,
+    ServiceSpec,
+    SettingValues,
+    SpecValue,
 )
-SERVICES = tuple(spec.service for spec in CONTRACTS)
-DRAINABLE = tuple(spec.service for spec in CONTRACTS if spec.drainable)
-BACKENDS: dict[str, Backend] = {backend.name: backend for spec in CONTRACTS for backend in spec.backends}
+
+SPECS: tuple[ServiceSpec, ...] = (
+    gateway.SPEC,
+    dns.SPEC,
+    acme.SPEC,
+    edge.SPEC,
+    cache.SPEC,
+    web.SPEC,
+    application.SPEC,
+    database.SPEC,
+    redis.SPEC,
+    search.SPEC,
+    solr.SPEC,
+    rabbitmq.SPEC,
+    files.SPEC,
+    backup.SPEC,
+    metrics.SPEC,
+    mesh.SPEC,
+    host.SPEC,
+)
+SERVICES = tuple(spec.service for spec in SPECS)
+DRAINABLE = tuple(spec.service for spec in SPECS if spec.drainable)
+BACKENDS: dict[str, Backend] = {backend.name: backend for spec in SPECS for backend in spec.backends}
 HOLDS: dict[str, Port] = {name: backend.hold for name, backend in BACKENDS.items() if backend.hold}
 """The hold port of each backend whose connections can be held."""
 
 
 def service_of_unit(unit: str, terms: SettingValues) -> str:
     """Return the service that owns a unit. Units that no spec lists belong to ``host``."""
-    owners = {terms.unit_name(item): spec.service for spec in CONTRACTS for item in spec.units}
-    return owners.get(unit, host.CONTRACT.service)
+    owners = {terms.unit_name(item): spec.service for spec in SPECS for item in spec.units}
+    return owners.get(unit, host.SPEC.service)
 
 
-SETTINGS: dict[str, Term[Any]] = {term.name: term for spec in CONTRACTS for term in spec.terms if term.setting}
+SETTINGS: dict[str, SpecValue[Any]] = {term.name: term for spec in SPECS for term in spec.terms if term.setting}
 
 
 def terms_of(variables: Mapping[str, object]) -> SettingValues:
@@ -69,7 +78,7 @@ def terms_of(variables: Mapping[str, object]) -> SettingValues:
     Raises:
         ValueError: A setting is invalid, or two services would use the same port.
     """
-    return SettingValues.of(variables, CONTRACTS)
+    return SettingValues.of(variables, SPECS)
 
 
 def terms_on(variables: Mapping[str, object], release: str | None) -> SettingValues:
@@ -83,10 +92,10 @@ def terms_on(variables: Mapping[str, object], release: str | None) -> SettingVal
 
 def settings_of(terms: SettingValues) -> dict[str, str | int]:
     """Return every setting by name, as a JSON value."""
-    return {name: _plain(terms, term) for name, term in SETTINGS.items()}
+    return {name: _json_value(terms, term) for name, term in SETTINGS.items()}
 
 
-def lasting(settings: Mapping[str, object]) -> dict[str, str]:
+def immutable_settings(settings: Mapping[str, object]) -> dict[str, str]:
     """Return the settings that cannot change after the first converge, as strings."""
     return {name: str(value) for name, value in settings.items() if name in SETTINGS and not SETTINGS[name].changeable}
 
@@ -100,36 +109,36 @@ def differences(variables: Mapping[str, object], recorded: Mapping[str, object])
         recorded: The settings that the node was set up with.
     """
     release = str(recorded.get(host.DEBIAN_RELEASE.name, ""))
-    wanted, actual = lasting(settings_of(terms_on(variables, release))), lasting(recorded)
+    wanted, actual = immutable_settings(settings_of(terms_on(variables, release))), immutable_settings(recorded)
     if database.SERIES.name in variables:
         # Without a recorded series, assume that of the node's Debian release. Without a release, assume Debian 12.
         actual.setdefault(database.SERIES.name, debian.RELEASES.get(release, debian.BOOKWORM).mariadb)
     return {name: (wanted[name], value) for name, value in actual.items() if wanted[name] != value}
 
 
-def present(terms: SettingValues) -> tuple[str, ...]:
-    return tuple(spec.service for spec in terms.present(CONTRACTS))
+def enabled_services(terms: SettingValues) -> tuple[str, ...]:
+    return tuple(spec.service for spec in terms.present(SPECS))
 
 
 def drainable(terms: SettingValues) -> tuple[str, ...]:
     """Return the services that ``drain all`` drains. Without a balancer, the gateway moves its addresses instead."""
     balanced = terms[gateway.MODE] == gateway.BALANCER
-    return tuple(service for service in DRAINABLE if balanced or service != gateway.CONTRACT.service)
+    return tuple(service for service in DRAINABLE if balanced or service != gateway.SPEC.service)
 
 
 def secrets_of(terms: SettingValues) -> tuple[str, ...]:
     """Return the secrets that the enabled services need in addition to those of every environment."""
-    return tuple(name for spec in terms.present(CONTRACTS) for name in spec.secrets)
+    return tuple(name for spec in terms.present(SPECS) for name in spec.secrets)
 
 
-def opened(terms: SettingValues, peer: Peer, protocol: str = "tcp") -> list[str]:
+def open_ports(terms: SettingValues, peer: Peer, protocol: str = "tcp") -> list[str]:
     """Return the ports that the firewall opens to a peer, in nftables syntax."""
-    return [terms.span(port) for port in terms.ports(CONTRACTS) if peer in port.peers and protocol in port.protocols]
+    return [terms.span(port) for port in terms.ports(SPECS) if peer in port.peers and protocol in port.protocols]
 
 
-def reserved(terms: SettingValues) -> list[str]:
+def reserved_ports(terms: SettingValues) -> list[str]:
     """Return the ports to exclude from the ephemeral range, in the kernel's syntax."""
-    return [terms.span(port) for port in terms.ports(CONTRACTS) if (port.last or terms[port]) >= FIRST_OUTGOING_PORT]
+    return [terms.span(port) for port in terms.ports(SPECS) if (port.last or terms[port]) >= FIRST_EPHEMERAL_PORT]
 
 
 def for_roles(terms: SettingValues) -> dict[str, Any]:
@@ -144,20 +153,20 @@ def for_roles(terms: SettingValues) -> dict[str, Any]:
     - ``units``: the services' units, without ``.service``; ``php-fpm`` matches any version
     """
     return {
-        **{term.name: _plain(terms, term) for spec in CONTRACTS for term in spec.terms},
+        **{term.name: _json_value(terms, term) for spec in SPECS for term in spec.terms},
         "settings": settings_of(terms),
         "backends": {
-            backend.name: _backend(terms, backend) for spec in terms.present(CONTRACTS) for backend in spec.backends
+            backend.name: _backend(terms, backend) for spec in terms.present(SPECS) for backend in spec.backends
         },
         "firewall": {
-            str(peer): {protocol: opened(terms, peer, protocol) for protocol in ("tcp", "udp")} for peer in Peer
+            str(peer): {protocol: open_ports(terms, peer, protocol) for protocol in ("tcp", "udp")} for peer in Peer
         },
-        "reserved_ports": reserved(terms),
-        "units": [terms.unit_name(unit) for unit in terms.units(CONTRACTS)],
+        "reserved_ports": reserved_ports(terms),
+        "units": [terms.unit_name(unit) for unit in terms.units(SPECS)],
     }
 
 
-def _plain(terms: SettingValues, term: Term[Any]) -> str | int:
+def _json_value(terms: SettingValues, term: SpecValue[Any]) -> str | int:
     if isinstance(term, Port) and term.last is not None:
         return terms.span(term)
     value: Any = terms[term]

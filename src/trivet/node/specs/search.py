@@ -3,9 +3,9 @@
 
 from __future__ import annotations
 
-from trivet.node.specs.contract import Backend, Contract, Listen, Name, NameBy, Peer, Port, Unit
 from trivet.node.specs.debian import DEFAULT, by_release
 from trivet.node.specs.host import DEBIAN_RELEASE
+from trivet.node.specs.service_spec import Backend, Listen, Name, NameBy, Peer, Port, ServiceSpec, Unit
 
 HTTP_PORT = Port(
     name="search_http_port",
@@ -61,7 +61,7 @@ ALLOCATION_FLAG = "cluster.metadata.trivet_allocation"
 """A metadata setting with the owner and expiry of an allocation limit, as JSON. It is stored in the cluster with the
 limit itself, so that it survives the loss of any node."""
 
-CONTRACT = Contract(
+SPEC = ServiceSpec(
     service="search",
     units=(Unit(name=ENGINE),),
     ports=(HTTP_PORT, TRANSPORT_PORT),

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.contract import Backend, Contract, Listen, Name, Peer, Place, Port, Switch, Unit
+from trivet.node.specs.service_spec import Backend, Listen, Name, Peer, Place, Port, ServiceSpec, Switch, Unit
 
 ENABLED = Switch(
     name="solr_enabled", default=False, what="whether the environment has Solr", setting=True, changeable=True
@@ -79,7 +79,7 @@ BACKEND = Backend(
     hold_limit_seconds=120.0,
 )
 
-CONTRACT = Contract(
+SPEC = ServiceSpec(
     service="solr",
     units=(Unit(name=UNIT),),
     ports=(PORT, READY_PORT),

@@ -5,9 +5,9 @@ from __future__ import annotations
 
 import re
 
-from trivet.node.specs.contract import Backend, Contract, Limit, Listen, Machines, NameBy, Peer, Port, Unit
 from trivet.node.specs.debian import DEFAULT, by_release
 from trivet.node.specs.host import DEBIAN_RELEASE
+from trivet.node.specs.service_spec import Backend, Limit, Listen, Machines, NameBy, Peer, Port, ServiceSpec, Unit
 
 NGINX_PORT = Port(
     name="nginx_port",
@@ -57,7 +57,7 @@ HOLD_SECONDS = Limit(name="http_hold_seconds", default=300, what="how long a req
 
 PHP_FPM_UNIT = re.compile(r"(php[\d.]*-fpm|trivet-app@[^/]+)\.service")
 """The units that ``php-fpm`` matches: the inventory's pool in any PHP version, or an instance of a release."""
-CONTRACT = Contract(
+SPEC = ServiceSpec(
     service="web",
     units=(Unit(name="nginx", machines=Machines.ALL), Unit(name="php-fpm", machines=Machines.ALL)),
     ports=(NGINX_PORT,),

@@ -10,10 +10,10 @@ from typing import Any
 from trivet.node.health.cluster import Cluster, Rules
 from trivet.node.health.desired_state import DesiredState
 from trivet.node.health.facts import ClusterFacts
-from trivet.node.health.findings import AS_IT_SHOULD_BE, Finding, State, worst
-from trivet.node.health.flaps import flapping, journal_of
+from trivet.node.health.findings import HEALTHY_REASON, Finding, State, worst
+from trivet.node.health.flaps import flapping, journal_unit
 from trivet.node.services.parts import parts
-from trivet.node.specs.registry import SERVICES, present, service_of_unit
+from trivet.node.specs.registry import SERVICES, enabled_services, service_of_unit
 
 RULES = parts("rules", Rules)
 
@@ -101,8 +101,8 @@ class HealthReport:
 def assess(expectation: DesiredState, facts: ClusterFacts) -> HealthReport:
     """Assess an environment's health. An expected node that is missing from ``facts`` counts as unreachable."""
     cluster = Cluster(expectation, facts)
-    services = present(expectation.terms)
-    findings = tuple(dict.fromkeys(finding for service in services for finding in _of_service(cluster, service)))
+    services = enabled_services(expectation.terms)
+    findings = tuple(dict.fromkeys(finding for service in services for finding in _assess_service(cluster, service)))
     return HealthReport(
         environment=expectation.environment,
         nodes=tuple(node.name for node in expectation.machines),
@@ -112,33 +112,33 @@ def assess(expectation: DesiredState, facts: ClusterFacts) -> HealthReport:
     )
 
 
-def _of_service(cluster: Cluster, service: str) -> list[Finding]:
+def _assess_service(cluster: Cluster, service: str) -> list[Finding]:
     """Return a service's findings, with at least one for every node that responded."""
-    assessed = (*_flaps(cluster, service), *RULES[service].findings(cluster))
-    findings = [*_drains(cluster, service), *(_softened(cluster, item) for item in assessed)]
+    assessed = (*_flap_findings(cluster, service), *RULES[service].findings(cluster))
+    findings = [*_drain_findings(cluster, service), *(_downgrade_if_drained(cluster, item) for item in assessed)]
     covered = {finding.node for finding in findings}
     healthy_nodes = (name for name, _ in cluster.machines() if name not in covered)
-    return [*findings, *(Finding(service, name, State.HEALTHY, AS_IT_SHOULD_BE) for name in healthy_nodes)]
+    return [*findings, *(Finding(service, name, State.HEALTHY, HEALTHY_REASON) for name in healthy_nodes)]
 
 
-def _drains(cluster: Cluster, service: str) -> Iterator[Finding]:
+def _drain_findings(cluster: Cluster, service: str) -> Iterator[Finding]:
     for node, _ in cluster.machines():
         drain = cluster.drain(service, node)
         if drain is not None:
-            reason, command = cluster.flag_words(drain, "drained")
+            reason, command = cluster.describe_flag(drain, "drained")
             yield Finding(service, node, State.BUSY, reason, command, by_drain=True)
 
 
-def _flaps(cluster: Cluster, service: str) -> Iterator[Finding]:
+def _flap_findings(cluster: Cluster, service: str) -> Iterator[Finding]:
     """Yield a finding for each unit in a restart loop, which a single check may see as active or starting."""
     for node, facts in cluster.machines():
         for unit, flap in flapping(facts.host).items():
             if service_of_unit(unit, cluster.terms) == service:
-                command = cluster.logs(node, journal_of(unit))
+                command = cluster.logs(node, journal_unit(unit))
                 yield Finding(service, node, State.BROKEN, f"{unit} {flap}", command)
 
 
-def _softened(cluster: Cluster, finding: Finding) -> Finding:
+def _downgrade_if_drained(cluster: Cluster, finding: Finding) -> Finding:
     """Downgrade broken to busy where the service is drained, because that is work in progress."""
     if finding.state is not State.BROKEN or finding.node is None:
         return finding

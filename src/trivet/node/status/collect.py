@@ -13,9 +13,9 @@ from trivet.node.health.collector import Collect, Collector
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning
 from trivet.node.health.facts import IdentityFacts, ServiceFacts
-from trivet.node.health.parallel import ASSEMBLY_SECONDS, together
+from trivet.node.health.parallel import ASSEMBLY_SECONDS, run_parallel
 from trivet.node.services.parts import parts
-from trivet.node.specs.registry import SERVICES, lasting, present, settings_of
+from trivet.node.specs.registry import SERVICES, enabled_services, immutable_settings, settings_of
 
 TOTAL_SECONDS = 4.5
 """The deadline for all collectors."""
@@ -24,7 +24,7 @@ PARTS = {part.facts.NAME: part for part in parts("collect", Collect).values()}
 Collectors = Mapping[str, tuple[Collector, type[ServiceFacts]]]
 """The collector and the facts class for each facts name."""
 COLLECTORS: Collectors = {name: (part.full, part.facts) for name, part in PARTS.items()}
-OFTEN: Collectors = {name: (part.often or part.full, part.facts) for name, part in PARTS.items()}
+FREQUENT_COLLECTORS: Collectors = {name: (part.often or part.full, part.facts) for name, part in PARTS.items()}
 """The cheaper collectors, for frequent checks."""
 MEMBERS_ONLY = tuple(name for name, part in PARTS.items() if part.members_only)
 """The collectors that web nodes skip."""
@@ -42,12 +42,12 @@ def collect_node(config: NodeConfig | Mapping[str, Any], collectors: Collectors 
     node = config if isinstance(config, NodeConfig) else NodeConfig.from_mapping(config)
     started = time.monotonic()
     deadline = Deadline(TOTAL_SECONDS)
-    absent = {*SERVICES} - {*present(node.terms)} | ({*MEMBERS_ONLY} if node.web_only else set())
+    absent = {*SERVICES} - {*enabled_services(node.terms)} | ({*MEMBERS_ONLY} if node.web_only else set())
     wanted = {name: collectors[name] for name in collectors if name not in absent}
     calls = {name: partial(collector, node, deadline) for name, (collector, _) in wanted.items()}
     # Wait slightly longer, so that a collector whose last query hits the deadline can return partial results.
-    results = together(calls, deadline.left() + ASSEMBLY_SECONDS)
-    gathered = {name: asdict(facts_of(results[name], kind)) for name, (_, kind) in wanted.items()}
+    results = run_parallel(calls, deadline.left() + ASSEMBLY_SECONDS)
+    gathered = {name: asdict(facts_or_error(results[name], kind)) for name, (_, kind) in wanted.items()}
     seconds = round(time.monotonic() - started, 3)
     identity = asdict(_identity(node))
     return {"node": node.name, "address": node.address, "seconds": seconds, "identity": identity, **gathered}
@@ -59,11 +59,11 @@ def _identity(node: NodeConfig) -> IdentityFacts:
         node_id=node.node_id,
         address=node.address,
         gateways=node.gateways,
-        settings=lasting(settings_of(node.terms)),
+        settings=immutable_settings(settings_of(node.terms)),
     )
 
 
-def facts_of(answer: ServiceFacts | NoAnswer, kind: type[ServiceFacts]) -> ServiceFacts:
-    if isinstance(answer, NoAnswer):
-        return kind(error=str(answer), down=isinstance(answer, NotRunning))
-    return answer
+def facts_or_error(result: ServiceFacts | NoAnswer, kind: type[ServiceFacts]) -> ServiceFacts:
+    if isinstance(result, NoAnswer):
+        return kind(error=str(result), down=isinstance(result, NotRunning))
+    return result

@@ -14,7 +14,7 @@ KINDS = {kind.NAME: kind for kind in parts("facts", type).values() if issubclass
 """The facts class of each service, by the name under which nodes report it."""
 
 
-UNSAID = NodeFacts(node="")
+EMPTY_FACTS = NodeFacts(node="")
 
 
 def facts_from_dict(
@@ -36,8 +36,8 @@ def facts_from_dict(
         address=str(data.get("address", "")),
         seconds=float(seconds) if isinstance(seconds, int | float) else 0.0,
         services=by_name(*(_read(kind, data[name]) for name, kind in KINDS.items() if name in data)),
-        host=_read(HostFacts, data["host"]) if "host" in data else UNSAID.host,
-        identity=_read(IdentityFacts, data["identity"]) if "identity" in data else UNSAID.identity,
+        host=_read(HostFacts, data["host"]) if "host" in data else EMPTY_FACTS.host,
+        identity=_read(IdentityFacts, data["identity"]) if "identity" in data else EMPTY_FACTS.identity,
         asked_at=asked_at,
         answered_at=answered_at,
     )

@@ -6,16 +6,16 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from trivet.errors import InputError
-from trivet.probe.contract import Contract
+from trivet.probe.workload import Workload
 from trivet.probe.workloads.demo import DEMO
 from trivet.probe.workloads.magento import MAGENTO
 from trivet.probe.workloads.pages import PAGES
 
 DEFAULT = DEMO.name
-CONTRACTS: Mapping[str, Contract] = {workload.name: workload for workload in (DEMO, MAGENTO, PAGES)}
+CONTRACTS: Mapping[str, Workload] = {workload.name: workload for workload in (DEMO, MAGENTO, PAGES)}
 
 
-def contract_named(name: str) -> Contract:
+def get_workload(name: str) -> Workload:
     """Return the named workload. Raise InputError if there is none."""
     if name not in CONTRACTS:
         raise InputError(f"unknown probe workload {name!r}; choose from {', '.join(CONTRACTS)}")

@@ -14,20 +14,20 @@ from email.utils import parsedate_to_datetime
 from types import MappingProxyType
 from urllib.parse import quote, unquote, urlencode
 
-from trivet.probe.answers import check_ok, excerpt, json_of, text_of
-from trivet.probe.contract import Contract, Exchange, Journey, NoteOrder, Search, Session, find_first
 from trivet.probe.failures import FailureKind, RequestFailed
 from trivet.probe.http import Endpoint, Response, get_once
 from trivet.probe.orders import Ledger, ListedOrder
-from trivet.probe.report import Described
+from trivet.probe.report import WorkloadInfo
+from trivet.probe.responses import check_ok, excerpt, read_json, read_text
+from trivet.probe.workload import Discovery, Exchange, Journey, OrderCallback, Session, Workload, find_first
 
 JSON_ONLY = {"Accept": "application/json"}
-KEY = "Idempotency-Key"
+IDEMPOTENCY_HEADER = "Idempotency-Key"
 """Makes a request safe to resend, also for a proxy (draft-ietf-httpapi-idempotency-key-header)."""
 FORM = {**JSON_ONLY, "Content-Type": "application/x-www-form-urlencoded"}
 MAXIMUM_CART_LINES = 3
 MEDIA_BYTES = 2048
-REMEMBERED_MEDIA = 64
+MAX_TRACKED_UPLOADS = 64
 MAXIMUM_PRODUCTS = 20
 CLOCK_MARGIN = timedelta(seconds=60)
 """Allowed clock skew between nodes when orders are listed by time."""
@@ -86,7 +86,7 @@ class Shop:
         self._skus = tuple(catalogue.products)
         self._random = random.Random(seed)
         self._run = uuid.uuid4().hex[:12]
-        self._media: deque[tuple[str, bytes]] = deque(maxlen=REMEMBERED_MEDIA)
+        self._media: deque[tuple[str, bytes]] = deque(maxlen=MAX_TRACKED_UPLOADS)
         self._media_count = 0
 
     @property
@@ -96,7 +96,7 @@ class Shop:
     def new_session(self) -> CartSession:
         return CartSession()
 
-    def exchange(self, operation: str, session: Session, note_order: NoteOrder) -> Exchange:
+    def exchange(self, operation: str, session: Session, note_order: OrderCallback) -> Exchange:
         """Build a request for an operation. A media read becomes an upload until a file has been uploaded."""
         assert isinstance(session, CartSession)
         match operation:
@@ -122,7 +122,7 @@ class Shop:
             target = orders_target(self._since, after)
             try:
                 async with asyncio.timeout(PAGE_SECONDS):
-                    page = order_page(await get_once(endpoint, target, JSON_ONLY, PAGE_SECONDS))
+                    page = parse_order_page(await get_once(endpoint, target, JSON_ONLY, PAGE_SECONDS))
             except TimeoutError:
                 raise RequestFailed(
                     FailureKind.TIMEOUT, f"listing orders timed out after {PAGE_SECONDS:.0f} s"
@@ -137,7 +137,7 @@ class Shop:
         sku = self._random.choice(self._skus)
 
         def accept(response: Response) -> None:
-            product = json_of(response, dict)
+            product = read_json(response, dict)
             if product.get("sku") != sku:
                 actual = product.get("sku")
                 raise RequestFailed(FailureKind.BAD_BODY, f"requested product {sku}, got {actual}")
@@ -148,7 +148,7 @@ class Shop:
         sku, name = self._random.choice(self._products)
 
         def accept(response: Response) -> None:
-            products = json_of(response, dict).get("products")
+            products = read_json(response, dict).get("products")
             if not isinstance(products, list):
                 raise RequestFailed(FailureKind.BAD_BODY, "the search response has no product list")
             if not any(isinstance(product, dict) and product.get("sku") == sku for product in products):
@@ -162,10 +162,10 @@ class Shop:
         content = self._random.randbytes(MEDIA_BYTES)
 
         def accept(response: Response) -> None:
-            json_of(response, dict)
+            read_json(response, dict)
             self._media.append((name, content))
 
-        headers = {**JSON_ONLY, "Content-Type": "application/octet-stream", KEY: str(uuid.uuid4())}
+        headers = {**JSON_ONLY, "Content-Type": "application/octet-stream", IDEMPOTENCY_HEADER: str(uuid.uuid4())}
         return Exchange("media-write", "POST", f"/media?name={name}", accept, headers, content)
 
     def _cart_write(self, session: CartSession) -> Exchange:
@@ -187,17 +187,17 @@ class Shop:
         # Until the shop responds, the line may or may not be in the cart.
         session.uncertain[sku] = quantity
         body = urlencode({"sku": sku, "qty": quantity, "mode": "set"}).encode()
-        headers = {**FORM, KEY: str(uuid.uuid4())}
+        headers = {**FORM, IDEMPOTENCY_HEADER: str(uuid.uuid4())}
         return Exchange("cart-write", "POST", "/cart", accept, headers, body, failed)
 
-    def _order(self, session: CartSession, note_order: NoteOrder) -> Exchange:
+    def _order(self, session: CartSession, note_order: OrderCallback) -> Exchange:
         key = str(uuid.uuid4())
         lines = dict(session.lines)
 
         def accept(response: Response) -> None:
             if response.status == 409:
                 raise RequestFailed(FailureKind.SESSION_LOST, f"checkout found no cart; expected {lines}")
-            number = json_of(response, dict).get("order")
+            number = read_json(response, dict).get("order")
             if not isinstance(number, int) or isinstance(number, bool):
                 raise RequestFailed(FailureKind.BAD_BODY, f"no order number in {excerpt(response)}")
             if number in self.ledger.acknowledged:
@@ -209,24 +209,24 @@ class Shop:
             self.ledger.unacknowledged.add(key)
             session.reset()
 
-        headers = {**FORM, KEY: key}
+        headers = {**FORM, IDEMPOTENCY_HEADER: key}
         return Exchange("order", "POST", "/checkout", accept, headers, failed=failed)
 
 
-async def find(search: Search) -> Shop:
+async def discover(discovery: Discovery) -> Shop:
     """Discover the shop's products from the links on its home page."""
-    catalogue = await find_first(search, lambda endpoint: _catalogue(endpoint, search.timeout), HINT)
-    return Shop(catalogue, search.seed)
+    catalogue = await find_first(discovery, lambda endpoint: _fetch_catalogue(endpoint, discovery.timeout), HINT)
+    return Shop(catalogue, discovery.seed)
 
 
-async def _catalogue(endpoint: Endpoint, timeout: float) -> Catalogue:
+async def _fetch_catalogue(endpoint: Endpoint, timeout: float) -> Catalogue:
     home = await get_once(endpoint, "/", {"Accept": "text/html"}, timeout)
-    links = dict.fromkeys(_PRODUCT_LINK.findall(text_of(home)))
+    links = dict.fromkeys(_PRODUCT_LINK.findall(read_text(home)))
     if not links:
         raise RequestFailed(FailureKind.BAD_BODY, "the home page has no product links")
     products = {}
     for link in list(links)[:MAXIMUM_PRODUCTS]:
-        product = json_of(await get_once(endpoint, f"/product/{link}", JSON_ONLY, timeout), dict)
+        product = read_json(await get_once(endpoint, f"/product/{link}", JSON_ONLY, timeout), dict)
         products[unquote(link)] = str(product.get("name", ""))
     try:
         time = parsedate_to_datetime(home.headers["date"])
@@ -241,9 +241,9 @@ def orders_target(since: datetime, after: int) -> str:
     return f"/orders?{urlencode(query)}"
 
 
-def order_page(response: Response) -> list[ListedOrder]:
+def parse_order_page(response: Response) -> list[ListedOrder]:
     """Parse a page of orders, sorted by number. Raises RequestFailed."""
-    rows = json_of(response, list)
+    rows = read_json(response, list)
     try:
         page = [ListedOrder(int(row["order"]), str(row["key"])) for row in rows]
     except (KeyError, TypeError, ValueError):
@@ -269,32 +269,32 @@ def _cart_read(session: CartSession) -> Exchange:
 
 
 def _cart_lines(response: Response) -> dict[str, int]:
-    cart = json_of(response, dict)
+    cart = read_json(response, dict)
     try:
         return {str(item["sku"]): int(item["qty"]) for item in cart["items"]}
     except (KeyError, TypeError, ValueError):
         raise RequestFailed(FailureKind.BAD_BODY, f"invalid cart: {excerpt(response)}") from None
 
 
-def _check_cart(session: CartSession, shown: dict[str, int]) -> None:
+def _check_cart(session: CartSession, actual: dict[str, int]) -> None:
     """Check that the cart has every acknowledged line, and otherwise only lines from unacknowledged writes."""
     expected = dict(session.lines)
-    if shown.items() - session.uncertain.items() != expected.items():
+    if actual.items() - session.uncertain.items() != expected.items():
         # Start a new session, so that one loss counts as one failure.
         session.reset()
-        raise RequestFailed(FailureKind.SESSION_LOST, f"the cart contains {shown}; expected {expected}")
+        raise RequestFailed(FailureKind.SESSION_LOST, f"the cart contains {actual}; expected {expected}")
 
 
 def _check_home(response: Response) -> None:
-    text = text_of(response)
+    text = read_text(response)
     if not _PRODUCT_LINK.search(text):
         raise RequestFailed(FailureKind.BAD_BODY, "the home page has no product links")
     if len(releases := sorted(set(_RELEASE.findall(text)))) > 1:
         raise RequestFailed(FailureKind.BAD_BODY, f"the home page mixes the releases {', '.join(releases)}")
 
 
-DEMO = Contract(
-    described=Described(
+DEMO = Workload(
+    described=WorkloadInfo(
         name="demo",
         mix="pages, search, media, carts in sessions, orders",
         writes=("cart-write", "media-write", "order"),
@@ -311,6 +311,6 @@ DEMO = Contract(
             "order": 10.0,
         }
     ),
-    find=find,
+    find=discover,
     journey=Journey(step="cart", goal="order"),
 )

@@ -24,22 +24,22 @@ from types import MappingProxyType
 from typing import Any
 from urllib.parse import quote, urlencode
 
-from trivet.probe.answers import check_ok, excerpt, json_of, text_of
-from trivet.probe.contract import Contract, Exchange, Journey, NoteOrder, Search, Session, find_first
 from trivet.probe.failures import FailureKind, RequestFailed
 from trivet.probe.http import Endpoint, Response, get_once
 from trivet.probe.orders import Ledger, ListedOrder
-from trivet.probe.report import Described
+from trivet.probe.report import WorkloadInfo
+from trivet.probe.responses import check_ok, excerpt, read_json, read_text
+from trivet.probe.workload import Discovery, Exchange, Journey, OrderCallback, Session, Workload, find_first
 
 TOKEN_VARIABLE = "TRIVET_PROBE_TOKEN"
 HTML = {"Accept": "text/html"}
 JSON_ONLY = {"Accept": "application/json"}
-JSON_BOTH = {**JSON_ONLY, "Content-Type": "application/json"}
+JSON_REQUEST = {**JSON_ONLY, "Content-Type": "application/json"}
 MAXIMUM_PRODUCTS = 20
 MAXIMUM_CATEGORIES = 10
 ABANDONED_ITEMS = 3
 ORDERS_PER_PAGE = 100
-QUESTIONS_AT_ONCE = 4
+MAX_CONCURRENT_QUERIES = 4
 """Limits the cart queries to one node during verification."""
 PAGE_SECONDS = 10.0
 PREFERRED_PAYMENT = "checkmo"
@@ -48,7 +48,7 @@ HINT = (
     "The magento workload needs Magento 2 with GraphQL and a simple product in stock. "
     "For any other site, use `--workload pages`, which sends only GET requests."
 )
-CATALOGUE = (
+CATALOGUE_QUERY = (
     '{products(filter:{price:{from:"0.01"}},pageSize:100){items{__typename sku name url_key url_suffix stock_status'
     " ...on CustomizableProductInterface{options{required}}}}"
     "categoryList{children{url_path url_suffix}}"
@@ -127,7 +127,7 @@ class Shop:
     def new_session(self) -> GuestSession:
         return GuestSession()
 
-    def exchange(self, operation: str, session: Session, note_order: NoteOrder) -> Exchange:
+    def exchange(self, operation: str, session: Session, note_order: OrderCallback) -> Exchange:
         """Build a request for an operation, falling back to a product page if the operation is unavailable."""
         assert isinstance(session, GuestSession)
         match operation:
@@ -155,7 +155,7 @@ class Shop:
 
     async def list_orders(self, endpoint: Endpoint) -> list[ListedOrder]:
         if self._authorized:
-            return await self._listed_by_token(endpoint, self._authorized)
+            return await self._list_with_token(endpoint, self._authorized)
         return await self._closed_carts(endpoint)
 
     def _search(self) -> Exchange:
@@ -164,7 +164,7 @@ class Shop:
 
         def accept(response: Response) -> None:
             # Magento redirects for an exact match on one product, and for search terms with a configured redirect.
-            if not _leads_somewhere(response) and not _shows(response, product.name):
+            if not _is_redirect(response) and not _contains(response, product.name):
                 raise RequestFailed(FailureKind.BAD_BODY, f"a search for {product.name!r} did not find it")
 
         return Exchange("search", "GET", target, accept, HTML)
@@ -173,7 +173,7 @@ class Shop:
         product = self._random.choice(self._catalogue.products)
 
         def accept(response: Response) -> None:
-            items = json_of(response, dict).get("items")
+            items = read_json(response, dict).get("items")
             if not isinstance(items, list) or not items:
                 raise RequestFailed(FailureKind.BAD_BODY, f"a REST search for {product.name!r} found nothing")
 
@@ -188,7 +188,7 @@ class Shop:
         sku = self._random.choice(self._catalogue.products).sku
 
         def accept(response: Response) -> None:
-            if (actual := json_of(response, dict).get("sku")) != sku:
+            if (actual := read_json(response, dict).get("sku")) != sku:
                 raise RequestFailed(FailureKind.BAD_BODY, f"requested product {sku}, got {actual}")
 
         return Exchange("product-rest", "GET", f"/rest/V1/products/{quote(sku, safe='')}", accept, headers)
@@ -196,11 +196,11 @@ class Shop:
     def _cart_step(self, session: GuestSession) -> Exchange:
         """Build the next of the four calls before the order. A guest that is ready reads the cart instead."""
         if session.cart is None:
-            return _make_cart(session)
+            return _create_cart(session)
         if not session.items:
             return self._add_item(session)
         if session.shipping is None:
-            return self._ask_shipping(session)
+            return self._estimate_shipping(session)
         if session.payment is None:
             return self._set_shipping(session)
         return _read_cart(session)
@@ -208,29 +208,29 @@ class Shop:
     def _abandoned_cart_step(self, session: GuestSession) -> Exchange:
         if session.abandoned is None or session.abandoned.items == ABANDONED_ITEMS:
             session.abandoned = GuestSession()
-        return self._add_item(session.abandoned) if session.abandoned.cart else _make_cart(session.abandoned)
+        return self._add_item(session.abandoned) if session.abandoned.cart else _create_cart(session.abandoned)
 
     def _add_item(self, session: GuestSession) -> Exchange:
         product = self._random.choice(self._catalogue.products)
         item = {"cartItem": {"quote_id": session.cart, "sku": product.sku, "qty": 1}}
 
         def accept(response: Response) -> None:
-            if (actual := json_of(_cart_answer(response, session), dict).get("sku")) != product.sku:
+            if (actual := read_json(_check_cart_exists(response, session), dict).get("sku")) != product.sku:
                 raise RequestFailed(FailureKind.BAD_BODY, f"added {product.sku} to the cart, got {actual}")
             session.items += 1
 
-        return _call(session, "cart-item", "items", item, accept)
+        return _cart_call(session, "cart-item", "items", item, accept)
 
-    def _ask_shipping(self, session: GuestSession) -> Exchange:
+    def _estimate_shipping(self, session: GuestSession) -> Exchange:
         def accept(response: Response) -> None:
-            for method in json_of(_cart_answer(response, session), list):
+            for method in read_json(_check_cart_exists(response, session), list):
                 if isinstance(method, dict) and method.get("available", True):
                     session.shipping = str(method.get("carrier_code")), str(method.get("method_code"))
                     return
             raise RequestFailed(FailureKind.BAD_BODY, f"no shipping method in {excerpt(response)}")
 
         body = {"address": self._catalogue.address}
-        return _call(session, "shipping-methods", "estimate-shipping-methods", body, accept)
+        return _cart_call(session, "shipping-methods", "estimate-shipping-methods", body, accept)
 
     def _set_shipping(self, session: GuestSession) -> Exchange:
         assert session.cart is not None and session.shipping is not None
@@ -244,15 +244,15 @@ class Shop:
         }
 
         def accept(response: Response) -> None:
-            methods = json_of(_cart_answer(response, session), dict).get("payment_methods")
+            methods = read_json(_check_cart_exists(response, session), dict).get("payment_methods")
             codes = [str(item.get("code")) for item in methods or () if isinstance(item, dict)]
             if not codes:
                 raise RequestFailed(FailureKind.BAD_BODY, f"no payment method in {excerpt(response)}")
             session.payment = PREFERRED_PAYMENT if PREFERRED_PAYMENT in codes else codes[0]
 
-        return _call(session, "shipping", "shipping-information", {"addressInformation": information}, accept)
+        return _cart_call(session, "shipping", "shipping-information", {"addressInformation": information}, accept)
 
-    def _order(self, session: GuestSession, note_order: NoteOrder) -> Exchange:
+    def _order(self, session: GuestSession, note_order: OrderCallback) -> Exchange:
         assert session.cart is not None
         cart, email = session.cart, self._email(session.cart)
         body = {
@@ -262,7 +262,7 @@ class Shop:
         }
 
         def accept(response: Response) -> None:
-            number = _order_number(_cart_answer(response, session))
+            number = _order_number(_check_cart_exists(response, session))
             if number in self.ledger.acknowledged:
                 raise RequestFailed(FailureKind.ORDER_DUPLICATE, f"order {number} was returned to two clients")
             session.reset()
@@ -271,14 +271,14 @@ class Shop:
         def failed() -> None:
             self.ledger.unacknowledged.add(cart)
 
-        return _call(session, "order", "payment-information", body, accept, failed)
+        return _cart_call(session, "order", "payment-information", body, accept, failed)
 
     def _email(self, cart: str) -> str:
         return f"probe-{self._run}-{cart}@{DOMAIN}"
 
     async def _closed_carts(self, endpoint: Endpoint) -> list[ListedOrder]:
         """List the acknowledged orders that have a closed cart on a node."""
-        slots = asyncio.Semaphore(QUESTIONS_AT_ONCE)
+        slots = asyncio.Semaphore(MAX_CONCURRENT_QUERIES)
         orders = list(self.ledger.acknowledged.values())
 
         async def increment(cart: str) -> str | None:
@@ -298,12 +298,12 @@ class Shop:
                 result.append(ListedOrder(other, order.key))
         return result
 
-    async def _listed_by_token(self, endpoint: Endpoint, headers: dict[str, str]) -> list[ListedOrder]:
+    async def _list_with_token(self, endpoint: Endpoint, headers: dict[str, str]) -> list[ListedOrder]:
         prefix, suffix = self._email("").partition("@")[0], f"@{DOMAIN}"
         orders: list[ListedOrder] = []
         page = 1
         while True:
-            body = json_of(await _get(endpoint, _orders_target(prefix, page), headers), dict)
+            body = read_json(await _get(endpoint, _orders_target(prefix, page), headers), dict)
             for row in _rows(body):
                 email = str(row.get("customer_email", ""))
                 if email.startswith(prefix) and email.endswith(suffix):
@@ -313,17 +313,17 @@ class Shop:
             page += 1
 
 
-async def find(search: Search) -> Shop:
+async def discover(discovery: Discovery) -> Shop:
     """Discover the shop's in-stock simple products through GraphQL."""
-    catalogue = await find_first(search, _catalogue, HINT)
-    return Shop(catalogue, search.seed, os.environ.get(TOKEN_VARIABLE) or None)
+    catalogue = await find_first(discovery, _fetch_catalogue, HINT)
+    return Shop(catalogue, discovery.seed, os.environ.get(TOKEN_VARIABLE) or None)
 
 
-async def _catalogue(endpoint: Endpoint) -> Catalogue:
-    body = json_of(await _get(endpoint, f"/graphql?{urlencode({'query': CATALOGUE})}", JSON_BOTH), dict)
+async def _fetch_catalogue(endpoint: Endpoint) -> Catalogue:
+    body = read_json(await _get(endpoint, f"/graphql?{urlencode({'query': CATALOGUE_QUERY})}", JSON_REQUEST), dict)
     try:
         data = body["data"]
-        rows = [row for row in data["products"]["items"] if _sold(row)]
+        rows = [row for row in data["products"]["items"] if _is_orderable(row)]
         products = [Product(str(row["sku"]), str(row["name"]), _path(row["url_key"], row)) for row in rows]
         branches = [branch for root in data["categoryList"] or () for branch in root["children"] or ()]
         categories = [_path(branch["url_path"], branch) for branch in branches if branch.get("url_path")]
@@ -335,7 +335,7 @@ async def _catalogue(endpoint: Endpoint) -> Catalogue:
     return Catalogue(tuple(products[:MAXIMUM_PRODUCTS]), tuple(categories[:MAXIMUM_CATEGORIES]), address)
 
 
-def _sold(row: dict[str, Any]) -> bool:
+def _is_orderable(row: dict[str, Any]) -> bool:
     simple = row["__typename"] == "SimpleProduct" and row["stock_status"] == "IN_STOCK" and bool(row.get("url_key"))
     return simple and not any(option["required"] for option in row.get("options") or ())
 
@@ -358,36 +358,36 @@ def _path(key: str, row: dict[str, Any]) -> str:
     return f"/{quote(str(key))}{row.get('url_suffix') or ''}"
 
 
-def _page(kind: str, target: str, mark: str) -> Exchange:
+def _page(kind: str, target: str, marker: str) -> Exchange:
     """Build a request for a page that must contain `marker`."""
 
     def accept(response: Response) -> None:
-        if not _shows(response, mark):
-            raise RequestFailed(FailureKind.BAD_BODY, f"{target} does not contain {mark!r}")
+        if not _contains(response, marker):
+            raise RequestFailed(FailureKind.BAD_BODY, f"{target} does not contain {marker!r}")
 
     return Exchange(kind, "GET", target, accept, HTML)
 
 
-def _shows(response: Response, mark: str) -> bool:
+def _contains(response: Response, marker: str) -> bool:
     """Return whether a page contains `marker`, HTML-escaped or not."""
-    text = text_of(response)
-    return mark in text or mark in html.unescape(text)
+    text = read_text(response)
+    return marker in text or marker in html.unescape(text)
 
 
-def _leads_somewhere(response: Response) -> bool:
+def _is_redirect(response: Response) -> bool:
     return response.status in (301, 302) and bool(response.headers.get("location"))
 
 
-def _make_cart(session: GuestSession) -> Exchange:
+def _create_cart(session: GuestSession) -> Exchange:
     def accept(response: Response) -> None:
-        session.cart = json_of(response, str)
+        session.cart = read_json(response, str)
 
-    return Exchange("cart-create", "POST", "/rest/V1/guest-carts", accept, JSON_BOTH, b"{}")
+    return Exchange("cart-create", "POST", "/rest/V1/guest-carts", accept, JSON_REQUEST, b"{}")
 
 
 def _read_cart(session: GuestSession) -> Exchange:
     def accept(response: Response) -> None:
-        items = json_of(_cart_answer(response, session), dict).get("items")
+        items = read_json(_check_cart_exists(response, session), dict).get("items")
         if not items:
             raise RequestFailed(
                 FailureKind.SESSION_LOST, f"cart {session.cart} is empty although an item was acknowledged"
@@ -397,10 +397,10 @@ def _read_cart(session: GuestSession) -> Exchange:
     return Exchange("cart-read", "GET", target, accept, JSON_ONLY, failed=session.reset)
 
 
-def _call(
+def _cart_call(
     session: GuestSession,
     kind: str,
-    verb: str,
+    resource: str,
     body: dict[str, Any],
     accept: Callable[[Response], None],
     failed: Callable[[], None] = lambda: None,
@@ -411,11 +411,11 @@ def _call(
         failed()
         session.reset()
 
-    target = f"/rest/V1/guest-carts/{session.cart}/{verb}"
-    return Exchange(kind, "POST", target, accept, JSON_BOTH, json.dumps(body).encode(), on_failure)
+    target = f"/rest/V1/guest-carts/{session.cart}/{resource}"
+    return Exchange(kind, "POST", target, accept, JSON_REQUEST, json.dumps(body).encode(), on_failure)
 
 
-def _cart_answer(response: Response, session: GuestSession) -> Response:
+def _check_cart_exists(response: Response, session: GuestSession) -> Response:
     """Return the response. Raise RequestFailed if it reports that the acknowledged cart does not exist."""
     if response.status == 404 and b"cartId" in response.body:
         raise RequestFailed(FailureKind.SESSION_LOST, f"the shop created cart {session.cart} but no longer finds it")
@@ -434,7 +434,7 @@ async def _increment_id(endpoint: Endpoint, cart: str) -> str | None:
     response = await _get(endpoint, f"/rest/V1/guest-carts/{quote(cart, safe='')}", JSON_ONLY)
     if response.status == 404:
         return None
-    body = json_of(response, dict)
+    body = read_json(response, dict)
     return None if body.get("is_active", True) else str(body.get("reserved_order_id") or "") or None
 
 
@@ -452,10 +452,10 @@ def _orders_target(prefix: str, page: int) -> str:
     return f"/rest/V1/orders?{urlencode(criteria)}"
 
 
-def _rows(answer: dict[str, Any]) -> list[dict[str, Any]]:
-    rows = answer.get("items") or []
+def _rows(body: dict[str, Any]) -> list[dict[str, Any]]:
+    rows = body.get("items") or []
     if not all(isinstance(row, dict) and str(row.get("entity_id", "")).isdigit() for row in rows):
-        raise RequestFailed(FailureKind.BAD_BODY, f"invalid order list: {str(answer)[:120]!r}")
+        raise RequestFailed(FailureKind.BAD_BODY, f"invalid order list: {str(body)[:120]!r}")
     return rows
 
 
@@ -483,8 +483,8 @@ TOOLKIT = MappingProxyType(
 cart, 8 order, and 4 use the wishlist or compare; 6 of them log in. Each visit loads the home page, one list and three
 products, and a cart takes four calls."""
 
-MAGENTO = Contract(
-    described=Described(
+MAGENTO = Workload(
+    described=WorkloadInfo(
         name="magento",
         mix="catalogue pages, search, the login page, guest carts and orders through REST",
         writes=("cart-create", "cart-item", "shipping", "order"),
@@ -504,7 +504,7 @@ MAGENTO = Contract(
             "abandoned-cart": 0.0,
         }
     ),
-    find=find,
+    find=discover,
     journey=Journey(step="cart", goal="order"),
     mixes=MappingProxyType({"toolkit": TOOLKIT}),
 )

@@ -14,19 +14,26 @@ from dataclasses import replace
 from types import MappingProxyType
 from urllib.parse import urlsplit
 
-from trivet.probe.answers import text_of
-from trivet.probe.contract import Contract, Exchange, NoteOrder, Search, Session, find_first
 from trivet.probe.failures import FailureKind, RequestFailed
 from trivet.probe.http import Endpoint, Response, get_once
 from trivet.probe.orders import Ledger, ListedOrder
-from trivet.probe.report import Described
-from trivet.probe.workloads.site import Robots, links_of, robots_of, sitemap_locations, target_of, targets_of
+from trivet.probe.report import WorkloadInfo
+from trivet.probe.responses import read_text
+from trivet.probe.workload import Discovery, Exchange, OrderCallback, Session, Workload, find_first
+from trivet.probe.workloads.site import (
+    Robots,
+    allowed_targets,
+    extract_links,
+    local_target,
+    parse_robots,
+    sitemap_locations,
+)
 
 ACCEPT = {"Accept": "text/html,application/xhtml+xml"}
 HOME = "/"
 MAXIMUM_PAGES = 50
 MAXIMUM_SITEMAPS = 5
-LOOK_SECONDS = 15.0
+DISCOVERY_SECONDS = 15.0
 """Time limit for checking pages before the load starts. Unchecked pages are not used."""
 HINT = "`--workload pages` needs a site with a home page that returns 200 and is allowed by robots.txt."
 
@@ -47,15 +54,15 @@ class Site:
     def new_session(self) -> Session:
         return Session()
 
-    def exchange(self, operation: str, session: Session, note_order: NoteOrder) -> Exchange:
+    def exchange(self, operation: str, session: Session, note_order: OrderCallback) -> Exchange:
         target = HOME if operation == "home" and HOME in self._pages else self._random.choice(self._others)
         expect_closing_tag = self._pages[target]
 
         def accept(response: Response) -> None:
-            text = text_of(response)
+            text = read_text(response)
             if not text.strip():
                 raise RequestFailed(FailureKind.BAD_BODY, f"{target} is empty")
-            if expect_closing_tag and not _ends(text):
+            if expect_closing_tag and not _has_closing_tag(text):
                 raise RequestFailed(FailureKind.BAD_BODY, f"{target} is truncated: it has no </html>")
 
         return Exchange("home" if target == HOME else "page", "GET", target, accept, ACCEPT)
@@ -64,43 +71,43 @@ class Site:
         return []
 
 
-async def find(search: Search) -> Site:
+async def discover(discovery: Discovery) -> Site:
     """Discover the site's pages that currently return 200."""
     # The timeout covers a single request, so add the time for checking the pages.
-    extended = Search(search.endpoints, search.timeout + LOOK_SECONDS, search.seed)
-    pages = await find_first(extended, lambda endpoint: _pages(endpoint, search.timeout), HINT)
-    return Site(pages, search.seed)
+    extended = Discovery(discovery.endpoints, discovery.timeout + DISCOVERY_SECONDS, discovery.seed)
+    pages = await find_first(extended, lambda endpoint: _discover_pages(endpoint, discovery.timeout), HINT)
+    return Site(pages, discovery.seed)
 
 
-async def _pages(endpoint: Endpoint, timeout: float) -> dict[str, bool]:
+async def _discover_pages(endpoint: Endpoint, timeout: float) -> dict[str, bool]:
     site = replace(endpoint, prefix="")  # robots.txt, sitemaps and links are relative to the site root
-    robots = await _robots(site, timeout)
+    robots = await _fetch_robots(site, timeout)
     home = await get_once(endpoint, HOME, ACCEPT, timeout) if robots.allows(endpoint.prefix + HOME) else None
-    hosts, base = _names(endpoint), f"{urlsplit(endpoint.url).scheme}://{endpoint.authority}{endpoint.prefix}/"
-    candidates = await _of_sitemaps(site, robots, hosts, base, timeout)
+    hosts, base = _host_names(endpoint), f"{urlsplit(endpoint.url).scheme}://{endpoint.authority}{endpoint.prefix}/"
+    candidates = await _sitemap_pages(site, robots, hosts, base, timeout)
     if not candidates and home is not None:
-        candidates = targets_of(links_of(text_of(home)), base, hosts, robots)
+        candidates = allowed_targets(extract_links(read_text(home)), base, hosts, robots)
     pages = {}
     if home is not None:
-        pages[HOME] = _ends(text_of(home))
+        pages[HOME] = _has_closing_tag(read_text(home))
     relative = [
         target.removeprefix(endpoint.prefix) for target in candidates if target.startswith(endpoint.prefix + "/")
     ]
-    await _look(endpoint, [target for target in _spread(relative) if target != HOME], pages, timeout)
+    await _check_pages(endpoint, [target for target in _sample(relative) if target != HOME], pages, timeout)
     if not pages:
         raise RequestFailed(FailureKind.BAD_BODY, "found no page that may be requested")
     return pages
 
 
-async def _robots(endpoint: Endpoint, timeout: float) -> Robots:
+async def _fetch_robots(endpoint: Endpoint, timeout: float) -> Robots:
     response = await get_once(endpoint, "/robots.txt", {"Accept": "text/plain"}, timeout)
     if response.status >= 500:
         # RFC 9309: if robots.txt is unreachable, nothing is allowed.
         raise RequestFailed(FailureKind.STATUS_5XX, f"status {response.status} for /robots.txt")
-    return robots_of(response.body.decode("utf-8", "replace")) if response.status == 200 else Robots()
+    return parse_robots(response.body.decode("utf-8", "replace")) if response.status == 200 else Robots()
 
 
-async def _of_sitemaps(
+async def _sitemap_pages(
     endpoint: Endpoint, robots: Robots, hosts: frozenset[str], base: str, timeout: float
 ) -> list[str]:
     """List the pages in the site's sitemaps, reading at most MAXIMUM_SITEMAPS of them."""
@@ -108,7 +115,7 @@ async def _of_sitemaps(
     visited: set[str] = set()
     locations: list[str] = []
     while queue and len(visited) < MAXIMUM_SITEMAPS:
-        target = target_of(queue.pop(0), base, hosts)
+        target = local_target(queue.pop(0), base, hosts)
         if target is None or target in visited:
             continue
         visited.add(target)
@@ -117,12 +124,12 @@ async def _of_sitemaps(
             pages, nested = sitemap_locations(response.body)
             locations += pages
             queue += nested
-    return targets_of(locations, base, hosts, robots)
+    return allowed_targets(locations, base, hosts, robots)
 
 
-async def _look(endpoint: Endpoint, targets: Sequence[str], pages: dict[str, bool], timeout: float) -> None:
+async def _check_pages(endpoint: Endpoint, targets: Sequence[str], pages: dict[str, bool], timeout: float) -> None:
     """Request each target in sequence, and add those that return HTML to `pages`."""
-    deadline = asyncio.get_running_loop().time() + LOOK_SECONDS
+    deadline = asyncio.get_running_loop().time() + DISCOVERY_SECONDS
     for target in targets:
         if asyncio.get_running_loop().time() >= deadline:
             return
@@ -132,28 +139,28 @@ async def _look(endpoint: Endpoint, targets: Sequence[str], pages: dict[str, boo
         except (RequestFailed, TimeoutError):
             continue
         if response.status == 200 and "html" in response.headers.get("content-type", "") and response.body.strip():
-            pages[target] = _ends(text_of(response))
+            pages[target] = _has_closing_tag(read_text(response))
 
 
-def _spread(targets: Sequence[str]) -> list[str]:
+def _sample(targets: Sequence[str]) -> list[str]:
     """Sample evenly, because a sitemap lists its pages grouped by kind."""
     step = max(1, -(-len(targets) // MAXIMUM_PAGES))
     return list(targets[::step])
 
 
-def _names(endpoint: Endpoint) -> frozenset[str]:
+def _host_names(endpoint: Endpoint) -> frozenset[str]:
     """Return the site's host names, from the Host header and the URL, with and without the port."""
     name = endpoint.authority.lower()
     url = urlsplit(endpoint.url)
     return frozenset({name, name.rpartition(":")[0] or name, (url.hostname or "").lower(), url.netloc.lower()})
 
 
-def _ends(text: str) -> bool:
+def _has_closing_tag(text: str) -> bool:
     return "</html>" in text[-4096:].lower()
 
 
-PAGES = Contract(
-    described=Described(name="pages", mix="pages, GET only", writes=(), orders=None),
+PAGES = Workload(
+    described=WorkloadInfo(name="pages", mix="pages, GET only", writes=(), orders=None),
     weights=MappingProxyType({"home": 20.0, "page": 80.0}),
-    find=find,
+    find=discover,
 )

@@ -12,11 +12,11 @@ from dataclasses import dataclass
 from html.parser import HTMLParser
 from urllib.parse import unquote, urljoin, urlsplit
 
-ROBOT = "trivet-probe"
+USER_AGENT = "trivet-probe"
 MAXIMUM_SITEMAP_BYTES = 16 * 1024 * 1024
 
 _LOCATION = re.compile(r"<loc>\s*(?:<!\[CDATA\[)?\s*(.*?)\s*(?:\]\]>)?\s*</loc>", re.IGNORECASE | re.DOTALL)
-_ACTS = re.compile(
+_ACTION_WORDS = re.compile(
     r"(?<![a-z])(?:add|admin|api|basket|buy|cancel|cart|checkout|clear|compare|confirm|create|delete|destroy|disable|edit"
     r"|empty|export|install|log-?in-?as|log-?off|log-?out|order|pay|payment|purge|register|remove|reset|save"
     r"|send-?friend|sign-?off|sign-?out|signout|subscribe|switch|unsubscribe|update|upload|vote|wishlist)(?![a-z])"
@@ -38,12 +38,12 @@ class Robots:
         """Return whether a path and query may be requested. The longest matching rule wins (RFC 9309)."""
         best, allowed = -1, True
         for allow, pattern in self.rules:
-            if _fits(pattern, target) and (len(pattern) > best or (len(pattern) == best and allow)):
+            if _matches(pattern, target) and (len(pattern) > best or (len(pattern) == best and allow)):
                 best, allowed = len(pattern), allow
         return allowed
 
 
-def robots_of(text: str) -> Robots:
+def parse_robots(text: str) -> Robots:
     """Parse robots.txt, using the probe's own group or else the ``*`` group."""
     groups: dict[str, list[tuple[bool, str]]] = {}
     sitemaps: list[str] = []
@@ -66,10 +66,10 @@ def robots_of(text: str) -> Robots:
                 groups[agent].append((name == "allow", value))
         else:
             in_agent_list = False
-    return Robots(tuple(groups.get(ROBOT, groups.get("*", []))), tuple(sitemaps))
+    return Robots(tuple(groups.get(USER_AGENT, groups.get("*", []))), tuple(sitemaps))
 
 
-def _fits(pattern: str, target: str) -> bool:
+def _matches(pattern: str, target: str) -> bool:
     anchored = pattern.endswith("$")
     parts = pattern.rstrip("$").split("*")
     expression = ".*".join(re.escape(unquote(part)) for part in parts)
@@ -78,12 +78,12 @@ def _fits(pattern: str, target: str) -> bool:
 
 def sitemap_locations(body: bytes) -> tuple[list[str], list[str]]:
     """Return the pages and the nested sitemaps in a plain or gzipped sitemap. Both are empty if it is invalid."""
-    text = _unpacked(body).decode("utf-8", "replace")
+    text = _decompress(body).decode("utf-8", "replace")
     locations = [html.unescape(location) for location in _LOCATION.findall(text)]
     return ([], locations) if "<sitemapindex" in text else (locations, [])
 
 
-def _unpacked(body: bytes) -> bytes:
+def _decompress(body: bytes) -> bytes:
     if not body.startswith(b"\x1f\x8b"):
         return body
     try:
@@ -93,7 +93,7 @@ def _unpacked(body: bytes) -> bytes:
         return b""
 
 
-class _Links(HTMLParser):
+class _LinkParser(HTMLParser):
     def __init__(self) -> None:
         super().__init__()
         self.links: list[str] = []
@@ -106,14 +106,14 @@ class _Links(HTMLParser):
             self.links.append(href)
 
 
-def links_of(page: str) -> list[str]:
+def extract_links(page: str) -> list[str]:
     """Return a page's links, except ``nofollow`` and ``download`` links."""
-    parser = _Links()
+    parser = _LinkParser()
     parser.feed(page)
     return parser.links
 
 
-def targets_of(locations: Iterable[str], base: str, hosts: frozenset[str], robots: Robots) -> list[str]:
+def allowed_targets(locations: Iterable[str], base: str, hosts: frozenset[str], robots: Robots) -> list[str]:
     """Return the paths (with query) that may be requested, in order and without duplicates.
 
     Args:
@@ -122,13 +122,13 @@ def targets_of(locations: Iterable[str], base: str, hosts: frozenset[str], robot
     """
     targets: dict[str, None] = {}
     for location in locations:
-        target = target_of(location, base, hosts)
-        if target is not None and harmless(target) and robots.allows(target):
+        target = local_target(location, base, hosts)
+        if target is not None and is_read_only(target) and robots.allows(target):
             targets[target] = None
     return list(targets)
 
 
-def target_of(location: str, base: str, hosts: frozenset[str]) -> str | None:
+def local_target(location: str, base: str, hosts: frozenset[str]) -> str | None:
     """Return the path and query of a URL on the site, or None if it is external or invalid."""
     try:
         parts = urlsplit(urljoin(base, location.strip()))
@@ -141,10 +141,10 @@ def target_of(location: str, base: str, hosts: frozenset[str]) -> str | None:
     return target if target.isascii() and target.isprintable() and " " not in target else None
 
 
-def harmless(target: str) -> bool:
+def is_read_only(target: str) -> bool:
     """Return whether a path and query look like a page to read rather than an action."""
     parts = urlsplit(target)
-    if _ACTS.search(unquote(target)):
+    if _ACTION_WORDS.search(unquote(target)):
         return False
     name = parts.path.rpartition("/")[2]
     _, dot, suffix = name.rpartition(".")

@@ -26,16 +26,16 @@ from trivet.release.build.settings import MIB
 ROOT = "app"
 IN_MEMORY_BYTES = 16 * MIB
 CHUNK_BYTES = MIB
-FOLDER_TIME = 1_000_000_000
-TIME_SPAN = 2**29
+BASE_MTIME = 1_000_000_000
+MTIME_RANGE = 2**29
 """File mtimes fall within the 17 years after September 2001."""
-MOST_LINKS = 40
+MAX_SYMLINK_HOPS = 40
 SETUID = 0o6000
 COMPRESS = ("zstd", "-q", "-T2", "-5", "-f", "-o")
 
 
 @dataclass(frozen=True)
-class Rules:
+class ArchiveRules:
     """Limits that a release archive must satisfy.
 
     Attributes:
@@ -53,7 +53,7 @@ class Rules:
 
 
 @dataclass
-class Packed:
+class ArchiveSummary:
     """Summary of a packed archive.
 
     Attributes:
@@ -69,13 +69,13 @@ class Packed:
     kept: dict[str, bytes] = field(default_factory=dict)
 
 
-def pack(source: IO[bytes], archive: Path, rules: Rules) -> Packed:
+def pack(source: IO[bytes], archive: Path, rules: ArchiveRules) -> ArchiveSummary:
     """Validate the tar stream ``source`` and write it, compressed, to ``archive``.
 
     Raises:
         BuildError: A file is not allowed in a release.
     """
-    packed = Packed()
+    packed = ArchiveSummary()
     with (
         tempfile.TemporaryFile() as stderr,
         subprocess.Popen([*COMPRESS, str(archive)], stdin=subprocess.PIPE, stderr=stderr) as compressor,
@@ -104,42 +104,46 @@ def pack(source: IO[bytes], archive: Path, rules: Rules) -> Packed:
 
 
 def copy_member(
-    member: tarfile.TarInfo, members: tarfile.TarFile, written: tarfile.TarFile, rules: Rules, packed: Packed
+    member: tarfile.TarInfo,
+    reader: tarfile.TarFile,
+    writer: tarfile.TarFile,
+    rules: ArchiveRules,
+    packed: ArchiveSummary,
 ) -> None:
     """Validate one tar member and write it with normalized owner, mode and mtime."""
-    name = _checked_name(member.name)
+    name = _validate_name(member.name)
     entry = tarfile.TarInfo(name)
     entry.uname = entry.gname = "root"
-    entry.mtime = FOLDER_TIME
+    entry.mtime = BASE_MTIME
     if member.isdir():
-        _refuse_rights(member, name)
+        _reject_setuid(member, name)
         entry.type, entry.mode = tarfile.DIRTYPE, 0o755
-        written.addfile(entry)
+        writer.addfile(entry)
     elif member.issym():
         entry.type, entry.mode = tarfile.SYMTYPE, 0o777
         entry.linkname = packed.links[name] = _relative_target(name, member.linkname)
         packed.files += 1
-        written.addfile(entry)
+        writer.addfile(entry)
     elif member.isreg():
-        _refuse_rights(member, name)
+        _reject_setuid(member, name)
         entry.mode = 0o755 if member.mode & 0o100 else 0o644
-        _copy_file(member, members, entry, written, rules, packed)
+        _copy_file(member, reader, entry, writer, rules, packed)
     else:
-        raise BuildError(f"{_shown(name)} is not allowed in a release: it is not a file, directory or symlink")
+        raise BuildError(f"{_display_path(name)} is not allowed in a release: it is not a file, directory or symlink")
 
 
 def _copy_file(
     member: tarfile.TarInfo,
-    members: tarfile.TarFile,
+    reader: tarfile.TarFile,
     entry: tarfile.TarInfo,
-    written: tarfile.TarFile,
-    rules: Rules,
-    packed: Packed,
+    writer: tarfile.TarFile,
+    rules: ArchiveRules,
+    packed: ArchiveSummary,
 ) -> None:
     packed.files += 1
     packed.size_bytes += member.size
-    refuse_size(entry.name, member.size, packed.size_bytes, rules)
-    stream = members.extractfile(member)
+    check_size(entry.name, member.size, packed.size_bytes, rules)
+    stream = reader.extractfile(member)
     assert stream is not None
     digest = hashlib.sha256()
     overlap = b""
@@ -147,27 +151,27 @@ def _copy_file(
         while chunk := stream.read(CHUNK_BYTES):
             digest.update(chunk)
             content.write(chunk)
-            if rules.secrets.stand_in(overlap + chunk):
+            if rules.secrets.occur_in(overlap + chunk):
                 raise BuildError(
-                    f"{_shown(entry.name)} contains the value of a secret, which is not allowed in a release;"
+                    f"{_display_path(entry.name)} contains the value of a secret, which is not allowed in a release;"
                     " remove it in the build hook"
                 )
             overlap = (overlap + chunk)[-rules.secrets.overlap :] if rules.secrets.overlap else b""
         entry.size = content.tell()
-        entry.mtime = FOLDER_TIME + int.from_bytes(digest.digest()[:4], "big") % TIME_SPAN
+        entry.mtime = BASE_MTIME + int.from_bytes(digest.digest()[:4], "big") % MTIME_RANGE
         relative_path = entry.name.removeprefix(f"{ROOT}/")
         content.seek(0)
         if relative_path in rules.keep:
             packed.kept[relative_path] = content.read()
             content.seek(0)
-        written.addfile(entry, content)
+        writer.addfile(entry, content)
 
 
-def refuse_size(name: str, size: int, total: int, rules: Rules) -> None:
+def check_size(name: str, size: int, total: int, rules: ArchiveRules) -> None:
     """Raise BuildError if a file or the running total exceeds its size limit."""
     if size > rules.largest_file_bytes:
         raise BuildError(
-            f"{_shown(name)} is {size} bytes; the limit for one file is {rules.largest_file_bytes}"
+            f"{_display_path(name)} is {size} bytes; the limit for one file is {rules.largest_file_bytes}"
             " (build setting `largest_file_bytes`)"
         )
     if total > rules.largest_bytes:
@@ -177,18 +181,19 @@ def refuse_size(name: str, size: int, total: int, rules: Rules) -> None:
         )
 
 
-def _checked_name(name: str) -> str:
+def _validate_name(name: str) -> str:
     parts = name.rstrip("/").split("/")
     if parts[0] != ROOT or ".." in parts or "" in parts:
         raise BuildError(f"the build archive contains {name!r}, which is outside the application")
     return "/".join(parts)
 
 
-def _refuse_rights(member: tarfile.TarInfo, name: str) -> None:
+def _reject_setuid(member: tarfile.TarInfo, name: str) -> None:
     if member.mode & SETUID:
         raise BuildError(
-            f"{_shown(name)} has the setuid or setgid bit (mode {member.mode & 0o7777:04o}), which is not allowed"
-            f" in a release; run chmod ug-s {_shown(name)}"
+            f"{_display_path(name)} has the setuid or setgid bit (mode {member.mode & 0o7777:04o}), "
+            "which is not allowed"
+            f" in a release; run chmod ug-s {_display_path(name)}"
         )
 
 
@@ -198,7 +203,7 @@ def _relative_target(name: str, target: str) -> str:
         return posixpath.relpath(target.lstrip("/"), posixpath.dirname(name))
     if target.startswith("/"):
         raise BuildError(
-            f"{_shown(name)} is a link to {target}, which is not part of the release; link to a path within /app"
+            f"{_display_path(name)} is a link to {target}, which is not part of the release; link to a path within /app"
         )
     return target
 
@@ -206,14 +211,14 @@ def _relative_target(name: str, target: str) -> str:
 def _check_links(links: Mapping[str, str], mounts: Collection[str]) -> None:
     for name, target in sorted(links.items()):
         if not _stays_inside(name, links):
-            raise BuildError(f"{_shown(name)} is a link to {target}, which is outside the application")
+            raise BuildError(f"{_display_path(name)} is a link to {target}, which is outside the application")
     for mount in sorted(mounts):
         parts = mount.strip("/").split("/")
         for depth in range(1, len(parts) + 1):
             path = "/".join([ROOT, *parts[:depth]])
             if path in links:
                 raise BuildError(
-                    f"the path of the mount `{mount}` passes through {_shown(path)}, a link to {links[path]};"
+                    f"the path of the mount `{mount}` passes through {_display_path(path)}, a link to {links[path]};"
                     " replace the link with a directory, or remove it from the build"
                 )
 
@@ -234,7 +239,7 @@ def _stays_inside(name: str, links: Mapping[str, str]) -> bool:
             target = links.get("/".join(resolved))
             if target is not None:
                 followed += 1
-                if followed > MOST_LINKS:
+                if followed > MAX_SYMLINK_HOPS:
                     # A symlink loop cannot escape.
                     return True
                 resolved.pop()
@@ -242,7 +247,7 @@ def _stays_inside(name: str, links: Mapping[str, str]) -> bool:
     return True
 
 
-def _shown(name: str) -> str:
+def _display_path(name: str) -> str:
     return "/" + name.encode("utf-8", "surrogateescape").decode("utf-8", "replace")
 
 

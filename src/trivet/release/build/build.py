@@ -15,27 +15,27 @@ from typing import Any
 from trivet.errors import BuildError, TrivetError
 from trivet.node.specs.php import loaded_extensions
 from trivet.release.build import magento, verbatim
-from trivet.release.build.archive import Packed, Rules, pack, sha256_of
-from trivet.release.build.builder import INSIDE, builder
-from trivet.release.build.cache import cache_of
+from trivet.release.build.archive import ArchiveRules, ArchiveSummary, pack, sha256_of
+from trivet.release.build.builder import RUN_DIRECTORY, builder
+from trivet.release.build.cache import locked_cache
+from trivet.release.build.context import ENVIRONMENT_SCRIPT, BuildContext
 from trivet.release.build.credentials import check_credentials
 from trivet.release.build.dependencies import install_dependencies, install_packages
-from trivet.release.build.lfs import pointers, refuse_pointers, warn_of_pointers
+from trivet.release.build.lfs import find_pointers, reject_pointers, warn_about_pointers
 from trivet.release.build.log import Log
 from trivet.release.build.nodejs import install_nodejs
 from trivet.release.build.preflight import check_result
-from trivet.release.build.recipe import Needs, extensions_of, needs_of
+from trivet.release.build.recipe import BuilderSpec, builder_spec, extensions_of
 from trivet.release.build.secrets import Secrets
 from trivet.release.build.settings import BuildSettings
-from trivet.release.build.splice import Unfit, splice
-from trivet.release.build.store import ARCHIVE, FORMAT, ID_DIGITS, LOG, PARTS, Release, Store
+from trivet.release.build.splice import CannotSplice, splice
+from trivet.release.build.store import ARCHIVE, FORMAT, ID_DIGITS, LOG, SBOM, Release, Store
 from trivet.release.build.tree import Contents, Tree
-from trivet.release.build.variables import environment_of, exports, ini_of
-from trivet.release.build.work import ENVIRONMENT, Work
+from trivet.release.build.variables import build_environment, render_exports, render_ini
 from trivet.release.project.application import Application
 
-FILES_TOLD = 3
-HOOK = f"{INSIDE}/build-hook"
+MAX_LISTED_FILES = 3
+HOOK = f"{RUN_DIRECTORY}/build-hook"
 
 
 def release_name(tree_id: str, application: Application, settings: BuildSettings) -> str:
@@ -44,7 +44,7 @@ def release_name(tree_id: str, application: Application, settings: BuildSettings
     Raises:
         BuildError: The application requires a runtime or extension that is not available.
     """
-    needs = needs_of(application, settings)
+    needs = builder_spec(application, settings)
     parts = [
         tree_id,
         settings.project,
@@ -52,15 +52,15 @@ def release_name(tree_id: str, application: Application, settings: BuildSettings
         f"{application.runtime}:{application.version}",
         needs.image.digest,
         dict(sorted(settings.variables.items())),
-        _slow_digest(settings.secrets),
+        _hash_secrets(settings.secrets),
         *([needs.nodejs_archive.version] if needs.nodejs_archive else []),
     ]
-    parts += magento.identity(application, settings)
+    parts += magento.hash_inputs(application, settings)
     digest = hashlib.sha256(json.dumps(parts, sort_keys=True).encode()).hexdigest()
     return f"{application.name}-{digest[:ID_DIGITS]}"
 
 
-def _slow_digest(secrets: Mapping[str, str]) -> str:
+def _hash_secrets(secrets: Mapping[str, str]) -> str:
     """Hash the secrets with scrypt: release names are public and must not allow cheap guessing of a secret."""
     if not secrets:
         return ""
@@ -92,11 +92,11 @@ def build(
     def waiting() -> None:
         output(f"Waiting for another build of application '{application.name}' to finish.")
 
-    with cache_of(settings, application.name, waiting) as cache, store.staged(name) as folder:
+    with locked_cache(settings, application.name, waiting) as cache, store.staged(name) as folder:
         log = Log(folder / LOG, output, Secrets(settings.secrets))
         version = f"{application.runtime}:{application.version}"
         log.line(f"Building application '{application.name}' (runtime type: {version}, tree: {contents.id[:7]})")
-        _tell_uncommitted(contents, log)
+        _warn_uncommitted(contents, log)
         if store.has(name) and not settings.rebuild:
             try:
                 existing = store.get(name)
@@ -107,8 +107,10 @@ def build(
                 log.step("Reusing existing build for this tree ID")
                 log.close()
                 return existing
-        with _logged(log, store, folder, name):
-            manifest = _made(_Order(tree, contents, application, settings, name, folder, log, store), cache)
+        with _log_failure(log, store, folder, name):
+            manifest = _create_release(
+                _BuildJob(tree, contents, application, settings, name, folder, log, store), cache
+            )
         release = store.publish(folder, manifest["release"], manifest)
         if release.name != name:
             store.supersede(name, release.name)
@@ -116,7 +118,7 @@ def build(
 
 
 @contextmanager
-def _logged(log: Log, store: Store, folder: Path, name: str) -> Iterator[None]:
+def _log_failure(log: Log, store: Store, folder: Path, name: str) -> Iterator[None]:
     """Log any error; for a BuildError, save the log and name its path in the error."""
     try:
         yield
@@ -133,7 +135,7 @@ def _logged(log: Log, store: Store, folder: Path, name: str) -> Iterator[None]:
 
 
 @dataclass(frozen=True)
-class _Order:
+class _BuildJob:
     """The inputs of one build. ``folder`` is the staging directory of the new release."""
 
     tree: Tree
@@ -150,23 +152,23 @@ class _Order:
         return self.tree.folder(self.application.root)
 
 
-def _made(order: _Order, cache: Path) -> dict[str, Any]:
+def _create_release(job: _BuildJob, cache: Path) -> dict[str, Any]:
     """Create the release, by patching an earlier one if possible, and return its manifest."""
-    inputs_hash = release_name("", order.application, order.settings)
-    sources = verbatim.sources_of(order.contents, order.files, order.application, inputs_hash)
+    inputs_hash = release_name("", job.application, job.settings)
+    sources = verbatim.collect_sources(job.contents, job.files, job.application, inputs_hash)
     if sources is None:
-        return _built(order, cache)
-    sources.keep(order.folder)
-    base = None if order.settings.rebuild else verbatim.base_for(sources, order.store)
-    if base is not None and not pointers(order.files, base[1]):
+        return _build_in_container(job, cache)
+    sources.keep(job.folder)
+    base = None if job.settings.rebuild else verbatim.find_base_release(sources, job.store)
+    if base is not None and not find_pointers(job.files, base[1]):
         try:
-            return _spliced(order, *base)
-        except Unfit as error:
-            order.log.step(f"Not reusing {base[0].name}: {error}.")
-    return _built(order, cache)
+            return _splice_release(job, *base)
+        except CannotSplice as error:
+            job.log.step(f"Not reusing {base[0].name}: {error}.")
+    return _build_in_container(job, cache)
 
 
-def _spliced(order: _Order, base: Release, changed: Mapping[str, str | None]) -> dict[str, Any]:
+def _splice_release(job: _BuildJob, base: Release, changed: Mapping[str, str | None]) -> dict[str, Any]:
     """Create the release by replacing the ``changed`` files in ``base``, and return its manifest.
 
     Raises:
@@ -174,22 +176,22 @@ def _spliced(order: _Order, base: Release, changed: Mapping[str, str | None]) ->
     """
     from trivet.release.build import sbom
 
-    rules = _rules(order.application, order.settings)
-    packed = splice(base.archive, order.folder / ARCHIVE, order.files, changed, rules, verbatim.made_of(changed))
-    order.log.step(f"Reusing the build of {base.name} with {_some(sorted(changed))}")
-    manifest = _manifest(order, packed, base.manifest["built_with"])
-    sbom_json = sbom.for_other(base.parts.read_text(encoding="utf-8"), manifest["release"], order.contents.id)
-    (order.folder / PARTS).write_text(sbom_json, encoding="utf-8")
+    rules = _archive_rules(job.application, job.settings)
+    packed = splice(base.archive, job.folder / ARCHIVE, job.files, changed, rules, verbatim.derived_paths(changed))
+    job.log.step(f"Reusing the build of {base.name} with {_summarize_names(sorted(changed))}")
+    manifest = _manifest(job, packed, base.manifest["built_with"])
+    sbom_json = sbom.copy_for_release(base.parts.read_text(encoding="utf-8"), manifest["release"], job.contents.id)
+    (job.folder / SBOM).write_text(sbom_json, encoding="utf-8")
     return manifest
 
 
-def _built(order: _Order, cache: Path) -> dict[str, Any]:
+def _build_in_container(job: _BuildJob, cache: Path) -> dict[str, Any]:
     """Run a full build in a builder container and return the manifest."""
     # Imported here because CycloneDX is slow to load and every command imports this module.
     from trivet.release.build import sbom
 
-    application, settings, contents, log = order.application, order.settings, order.contents, order.log
-    needs = needs_of(application, settings)
+    application, settings, contents, log = job.application, job.settings, job.contents, job.log
+    needs = builder_spec(application, settings)
     for warning in needs.warnings:
         log.warning(warning)
     with builder(
@@ -200,10 +202,10 @@ def _built(order: _Order, cache: Path) -> dict[str, Any]:
         memory_mib=settings.memory_mib,
         progress=log.step,
     ) as container:
-        work = Work(container, application, settings, needs, contents, order.files, log)
-        lfs_pointers = pointers(work.folder, contents.files)
-        warn_of_pointers(work, lfs_pointers)
-        container.bring(work.folder, contents.files)
+        work = BuildContext(container, application, settings, needs, contents, job.files, log)
+        lfs_pointers = find_pointers(work.folder, contents.files)
+        warn_about_pointers(work, lfs_pointers)
+        container.copy_files(work.folder, contents.files)
         environment = _configure(work)
         check_credentials(work, environment)
         if needs.nodejs_archive:
@@ -213,25 +215,25 @@ def _built(order: _Order, cache: Path) -> dict[str, Any]:
         magento.before_hook(work)
         _run_hook(work)
         magento.after_hook(work)
-        refuse_pointers(work, lfs_pointers)
-        packed = _packed(work, order.folder / ARCHIVE, sbom.READ)
-        debian_packages = container.ask(sbom.DEBIAN_QUERY)
+        reject_pointers(work, lfs_pointers)
+        packed = _pack_application(work, job.folder / ARCHIVE, sbom.PACKAGE_FILES)
+        debian_packages = container.check_output(sbom.DEBIAN_QUERY)
     log.step("Beaming package to its final destination.")
-    manifest = _manifest(order, packed, {"image": needs.image.alias, "packages": _versions(debian_packages, needs)})
-    sbom_json = sbom.list_of(manifest["release"], contents.id, packed.kept, debian_packages)
-    (order.folder / PARTS).write_text(sbom_json, encoding="utf-8")
+    manifest = _manifest(job, packed, {"image": needs.image.alias, "packages": _tool_versions(debian_packages, needs)})
+    sbom_json = sbom.generate(manifest["release"], contents.id, packed.kept, debian_packages)
+    (job.folder / SBOM).write_text(sbom_json, encoding="utf-8")
     return manifest
 
 
-def _manifest(order: _Order, packed: Packed, built_with: Mapping[str, Any]) -> dict[str, Any]:
-    application, contents, archive = order.application, order.contents, order.folder / ARCHIVE
+def _manifest(job: _BuildJob, packed: ArchiveSummary, built_with: Mapping[str, Any]) -> dict[str, Any]:
+    application, contents, archive = job.application, job.contents, job.folder / ARCHIVE
     digest, is_php = sha256_of(archive), application.runtime == "php"
     return {
         "format": FORMAT,
-        "release": order.store.name_for(order.name, digest),
+        "release": job.store.name_for(job.name, digest),
         "application": application.name,
         "tree": contents.id,
-        "commit": None if contents.uncommitted else order.tree.commit,
+        "commit": None if contents.uncommitted else job.tree.commit,
         "created": datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ"),
         "runtime": f"{application.runtime}:{application.version}",
         "php": application.version if is_php else None,
@@ -243,32 +245,32 @@ def _manifest(order: _Order, packed: Packed, built_with: Mapping[str, Any]) -> d
     }
 
 
-def _tell_uncommitted(contents: Contents, log: Log) -> None:
+def _warn_uncommitted(contents: Contents, log: Log) -> None:
     if contents.uncommitted:
-        log.warning(f"The build includes uncommitted changes: {_some(contents.uncommitted)}")
+        log.warning(f"The build includes uncommitted changes: {_summarize_names(contents.uncommitted)}")
 
 
-def _some(names: Sequence[str]) -> str:
-    more = len(names) - FILES_TOLD
-    return ", ".join(names[:FILES_TOLD]) + (f" and {more} more" if more > 0 else "")
+def _summarize_names(names: Sequence[str]) -> str:
+    more = len(names) - MAX_LISTED_FILES
+    return ", ".join(names[:MAX_LISTED_FILES]) + (f" and {more} more" if more > 0 else "")
 
 
-def _configure(work: Work) -> dict[str, str]:
+def _configure(work: BuildContext) -> dict[str, str]:
     """Write the PHP and shell configuration into the builder, and return the build's environment variables."""
     work.log.step("Generating runtime configuration.")
-    environment = environment_of(work.application, work.settings, work.contents.id)
-    work.builder.write(ENVIRONMENT, exports(environment))
+    environment = build_environment(work.application, work.settings, work.contents.id)
+    work.builder.write(ENVIRONMENT_SCRIPT, render_exports(environment))
     if work.needs.php:
         folder = f"/etc/php/{work.needs.php}/cli/conf.d"
-        work.builder.write(f"{folder}/98-application.ini", work.text_of("php.ini"))
-        work.builder.write(f"{folder}/99-build.ini", ini_of(work.application, work.settings))
+        work.builder.write(f"{folder}/98-application.ini", work.read_source("php.ini"))
+        work.builder.write(f"{folder}/99-build.ini", render_ini(work.application, work.settings))
         installed = loaded_extensions(work.needs.php, work.application.extensions)
         if disabled := sorted({*installed} - {*extensions_of(work.application)}):
-            work.builder.ask(["phpdismod", "-v", work.needs.php, "-s", "cli", *disabled], user=0)
+            work.builder.check_output(["phpdismod", "-v", work.needs.php, "-s", "cli", *disabled], user=0)
     return environment
 
 
-def _run_hook(work: Work) -> None:
+def _run_hook(work: BuildContext) -> None:
     """Run the build hook as a single script; the last command determines its exit code."""
     script = work.application.hooks.get("build", "")
     if not script:
@@ -280,8 +282,8 @@ def _run_hook(work: Work) -> None:
         raise BuildError(f"The build hook failed with status code {status}. Aborted build.")
 
 
-def _rules(application: Application, settings: BuildSettings, keep: Sequence[str] = ()) -> Rules:
-    return Rules(
+def _archive_rules(application: Application, settings: BuildSettings, keep: Sequence[str] = ()) -> ArchiveRules:
+    return ArchiveRules(
         secrets=Secrets(settings.secrets),
         mounts=[mount.path for mount in application.mounts],
         largest_bytes=settings.largest_bytes,
@@ -290,19 +292,19 @@ def _rules(application: Application, settings: BuildSettings, keep: Sequence[str
     )
 
 
-def _packed(work: Work, archive: Path, keep: Sequence[str]) -> Packed:
-    rules = _rules(work.application, work.settings, keep)
+def _pack_application(work: BuildContext, archive: Path, keep: Sequence[str]) -> ArchiveSummary:
+    rules = _archive_rules(work.application, work.settings, keep)
     # Background processes started by a hook could still be writing files.
-    work.builder.end_processes()
+    work.builder.kill_processes()
     check_result(work, rules)
     work.log.step("Compressing application.")
-    with work.builder.handed_over() as stream:
+    with work.builder.export_application() as stream:
         return pack(stream, archive, rules)
 
 
-def _versions(debian: str, needs: Needs) -> dict[str, str]:
+def _tool_versions(debian_packages: str, needs: BuilderSpec) -> dict[str, str]:
     """Return the installed versions of PHP, Composer, Node.js and npm."""
     reported = ("composer", "nodejs", "npm", f"php{needs.php}-cli")
-    rows = (line.split() for line in debian.splitlines())
+    rows = (line.split() for line in debian_packages.splitlines())
     versions = {name: version for name, version, _architecture in rows if name in reported}
     return versions | ({"nodejs": needs.nodejs_archive.version} if needs.nodejs_archive else {})

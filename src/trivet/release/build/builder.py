@@ -15,16 +15,16 @@ from typing import IO
 
 from trivet.containers import ephemeral
 from trivet.containers.image import Recipe
-from trivet.containers.shell import attempt, run, started
+from trivet.containers.shell import run, run_unchecked, spawn
 from trivet.errors import BuildError
-from trivet.release.build.log import Lines
+from trivet.release.build.log import LineSplitter
 from trivet.release.build.recipe import USER_ID
-from trivet.release.build.variables import AUTHORITIES, CACHE
+from trivet.release.build.variables import CA_BUNDLE, CACHE
 
 BUILDERS = ephemeral.Kind("trivet-build", "user.trivet.build", 11, "builds")
 PACKAGES = ("ca-certificates", "git", "zstd", *ephemeral.PACKAGES)
 """Debian packages that builds need on this machine, in addition to those of a grid."""
-INSIDE = "/run/trivet"
+RUN_DIRECTORY = "/run/trivet"
 """Directory in the builder, outside the application, for the build's own files."""
 
 
@@ -48,21 +48,21 @@ class Builder:
         Raises:
             BuildError: The command was killed because it ran longer than ``seconds``.
         """
-        with started(self._command(command, user), stderr=subprocess.PIPE) as process:
+        with spawn(self._command(command, user), stderr=subprocess.PIPE) as process:
             assert process.stdout is not None and process.stderr is not None
-            lines = {process.stdout.fileno(): Lines(out), process.stderr.fileno(): Lines(err)}
-            if not _ended_in_time(lines, time.monotonic() + seconds):
+            lines = {process.stdout.fileno(): LineSplitter(out), process.stderr.fileno(): LineSplitter(err)}
+            if not _forward_output(lines, time.monotonic() + seconds):
                 raise BuildError(f"The command timed out after {seconds:.0f} s and was killed. Aborted build.")
             return process.wait()
 
-    def ask(self, command: Iterable[str], *, user: int = USER_ID) -> str:
+    def check_output(self, command: Iterable[str], *, user: int = USER_ID) -> str:
         """Run a command and return its stdout; raise GridError if it fails."""
         return run(self._command(command, user), own_session=True, timeout=300)
 
-    def ask_script(self, script: str, given: str, *, user: int = USER_ID) -> subprocess.CompletedProcess[str]:
+    def run_script(self, script: str, stdin: str, *, user: int = USER_ID) -> subprocess.CompletedProcess[str]:
         """Run a ``sh`` script with the given text on stdin, without checking its exit code."""
         command = self._command(["sh", "-c", script], user)
-        return attempt(command, stdin=given, own_session=True, timeout=300)
+        return run_unchecked(command, stdin=stdin, own_session=True, timeout=300)
 
     def write(self, path: str, text: str, *, mode: str = "0400", owner: int = USER_ID) -> None:
         """Write a file in the builder. The text goes through stdin, so it does not appear in the process list."""
@@ -75,7 +75,7 @@ class Builder:
             own_session=True,
         )
 
-    def bring(self, folder: Path, files: Iterable[str]) -> None:
+    def copy_files(self, folder: Path, files: Iterable[str]) -> None:
         """Copy files from this machine to /app, owned by the build user."""
         command = ["tar", "--extract", "--file=-", "--directory=/app", "--blocking-factor=128", "--ignore-zeros"]
         # Python's tarfile takes a minute for a Magento project.
@@ -84,9 +84,9 @@ class Builder:
         with tempfile.TemporaryFile() as names, tempfile.TemporaryFile() as stderr:
             names.writelines(os.fsencode(name) + b"\0" for name in files)
             names.seek(0)
-            with started(pack_command, stdin=names, stderr=stderr) as source:
+            with spawn(pack_command, stdin=names, stderr=stderr) as source:
                 assert source.stdout is not None
-                with started(self._command(command, USER_ID), stdin=source.stdout, stderr=stderr) as target:
+                with spawn(self._command(command, USER_ID), stdin=source.stdout, stderr=stderr) as target:
                     source.stdout.close()
                     codes = target.wait(), source.wait()
             if any(codes):
@@ -94,19 +94,19 @@ class Builder:
                 reason = stderr.read().decode(errors="replace").strip()
                 raise BuildError(f"cannot copy the files into the builder: {reason}")
 
-    def end_processes(self) -> None:
+    def kill_processes(self) -> None:
         """Kill all processes of the build user."""
-        attempt(self._command(["pkill", "-KILL", "-u", str(USER_ID)], 0), own_session=True)
+        run_unchecked(self._command(["pkill", "-KILL", "-u", str(USER_ID)], 0), own_session=True)
 
     @contextmanager
-    def handed_over(self) -> Iterator[IO[bytes]]:
+    def export_application(self) -> Iterator[IO[bytes]]:
         """Yield a tar stream of /app without ``.git``, ``.magento`` and ``.platform``."""
         command = [
             *("tar", "--create", "--file=-", "--directory=/", "--sort=name", "--format=gnu", "--numeric-owner"),
             *("--hard-dereference", "--anchored", "--exclude=app/.magento", "--exclude=app/.platform"),
             *("--no-anchored", "--exclude=.git", "app"),
         ]
-        with started(self._command(command, 0)) as process:
+        with spawn(self._command(command, 0)) as process:
             assert process.stdout is not None
             yield process.stdout
             # tar pads the last record beyond the end-of-archive marker.
@@ -120,7 +120,7 @@ class Builder:
         return ["incus", "exec", "--force-noninteractive", *identity, self.name, "--", *command]
 
 
-def _ended_in_time(lines: Mapping[int, Lines], deadline: float) -> bool:
+def _forward_output(lines: Mapping[int, LineSplitter], deadline: float) -> bool:
     """Forward output until every stream is closed; return False if the deadline passes first."""
     with selectors.DefaultSelector() as selector:
         for descriptor in lines:
@@ -166,5 +166,5 @@ def builder(
     ) as name:
         if with_network:
             # Use the host's CA bundle, which may include a private CA.
-            run(["incus", "file", "push", "-q", AUTHORITIES, f"{name}{AUTHORITIES}"], own_session=True)
+            run(["incus", "file", "push", "-q", CA_BUNDLE, f"{name}{CA_BUNDLE}"], own_session=True)
         yield Builder(name)

@@ -16,10 +16,10 @@ from trivet.release.build.settings import BuildSettings
 
 
 @contextmanager
-def cache_of(settings: BuildSettings, application: str, waiting: Callable[[], None]) -> Iterator[Path]:
+def locked_cache(settings: BuildSettings, application: str, on_wait: Callable[[], None]) -> Iterator[Path]:
     """Lock and yield an application's cache directory; call ``waiting`` once if another build holds the lock."""
     folder = settings.cache / settings.project / application
-    with locked(folder.with_suffix(".lock"), waiting):
+    with locked(folder.with_suffix(".lock"), on_wait):
         # Files written by root in a builder belong to root on the host, so keep other users out.
         settings.cache.chmod(0o700)
         folder.mkdir(parents=True, exist_ok=True)

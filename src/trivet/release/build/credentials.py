@@ -14,18 +14,22 @@ from typing import Any
 from urllib.parse import unquote, urlsplit, urlunsplit
 
 from trivet.errors import BuildError
+from trivet.release.build.context import BuildContext
 from trivet.release.build.recipe import uses_composer
-from trivet.release.build.work import Work
 from trivet.release.project.findings import Report
 from trivet.release.project.shop.files import Files
 from trivet.release.project.shop.packages import is_vendored
 
 AUTH_FILE, AUTH_VARIABLE, PROJECT_FILE = "auth.json", "COMPOSER_AUTH", "composer.json"
-ASK_SECONDS = 20
-REFUSED = (401, 403)
-GITLAB = {"oauth2": "Authorization: Bearer ", "private-token": "PRIVATE-TOKEN: ", "gitlab-ci-token": "PRIVATE-TOKEN: "}
+REQUEST_TIMEOUT_SECONDS = 20
+AUTH_FAILURE_CODES = (401, 403)
+GITLAB_TOKEN_HEADERS = {
+    "oauth2": "Authorization: Bearer ",
+    "private-token": "PRIVATE-TOKEN: ",
+    "gitlab-ci-token": "PRIVATE-TOKEN: ",
+}
 """Header prefix for each special password that marks the username as a token (Composer's ``AuthHelper``)."""
-METHODS = ("gitlab-oauth", "gitlab-token", "http-basic", "bearer", "custom-headers")
+HEADER_METHODS = ("gitlab-oauth", "gitlab-token", "http-basic", "bearer", "custom-headers")
 """Authentication methods that are sent as a header. Other methods are left for Composer to check."""
 
 
@@ -64,7 +68,7 @@ class Repository:
         return self.url if ".json" in urlsplit(self.url).path else f"{self.url}/packages.json"
 
 
-def check_credentials(work: Work, environment: Mapping[str, str]) -> None:
+def check_credentials(work: BuildContext, environment: Mapping[str, str]) -> None:
     """Request the index of each repository. Skipped if ``vendor/`` is committed, since nothing is downloaded then.
 
     Raises:
@@ -74,26 +78,28 @@ def check_credentials(work: Work, environment: Mapping[str, str]) -> None:
         return
     if is_vendored(Files(work.folder, "", Report())):
         return
-    project = work.text_of(PROJECT_FILE)
-    config = json.dumps(_json(PROJECT_FILE, project).get("config") or {})
+    project = work.read_source(PROJECT_FILE)
+    config = json.dumps(_parse_json(PROJECT_FILE, project).get("config") or {})
     sources = {
         PROJECT_FILE: config,
-        AUTH_FILE: work.text_of(AUTH_FILE),
+        AUTH_FILE: work.read_source(AUTH_FILE),
         AUTH_VARIABLE: environment.get(AUTH_VARIABLE, ""),
     }
-    by_host = credentials(sources)
-    problems = [_problem(work, item, item.credential or by_host.get(item.host)) for item in repositories(project)]
+    by_host = parse_credentials(sources)
+    problems = [
+        _check_repository(work, item, item.credential or by_host.get(item.host)) for item in parse_repositories(project)
+    ]
     failures = [problem for problem in problems if problem]
     if failures:
         raise BuildError(f"composer.json: {'; '.join(failures)}. Aborted build.")
 
 
-def repositories(text: str) -> tuple[Repository, ...]:
+def parse_repositories(text: str) -> tuple[Repository, ...]:
     """Return the HTTP Composer repositories listed in the text of a composer.json."""
-    configured = _json(PROJECT_FILE, text).get("repositories", [])
+    configured = _parse_json(PROJECT_FILE, text).get("repositories", [])
     entries = configured.values() if isinstance(configured, dict) else configured
     return tuple(
-        _repository(entry)
+        _parse_repository(entry)
         for entry in entries
         if isinstance(entry, dict)
         and entry.get("type") == "composer"
@@ -101,7 +107,7 @@ def repositories(text: str) -> tuple[Repository, ...]:
     )
 
 
-def _repository(entry: Mapping[str, Any]) -> Repository:
+def _parse_repository(entry: Mapping[str, Any]) -> Repository:
     parts = urlsplit(str(entry["url"]).rstrip("/"))
     userinfo, _, host = parts.netloc.rpartition("@")
     url = urlunsplit(parts._replace(netloc=host))
@@ -109,64 +115,64 @@ def _repository(entry: Mapping[str, Any]) -> Repository:
     if isinstance(options, dict) and options:
         http = options.get("http")
         headers = http.get("header") if isinstance(http, dict) and options.keys() == {"http"} else None
-        return Repository(url, Credential(PROJECT_FILE, _headers(headers)))
-    return Repository(url, Credential(PROJECT_FILE, _option("user", unquote(userinfo))) if userinfo else None)
+        return Repository(url, Credential(PROJECT_FILE, _header_options(headers)))
+    return Repository(url, Credential(PROJECT_FILE, _curl_option("user", unquote(userinfo))) if userinfo else None)
 
 
-def credentials(sources: Mapping[str, str]) -> dict[str, Credential]:
+def parse_credentials(sources: Mapping[str, str]) -> dict[str, Credential]:
     """Return credentials by host, from Composer JSON texts keyed by source name. Later sources take precedence."""
     by_host: dict[str, Credential] = {}
     for source, text in sources.items():
-        for host, option in _options(_json(source, text)):
+        for host, option in _curl_options(_parse_json(source, text)):
             by_host[host] = Credential(source, option)
     return by_host
 
 
-def _options(given: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+def _curl_options(auth: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     """Yield (host, curl options) in Composer's order; later methods take precedence."""
-    for name in given.keys() - {*METHODS}:
-        for host, _ in _table(given, name):
+    for name in auth.keys() - {*HEADER_METHODS}:
+        for host, _ in _method_entries(auth, name):
             yield host, ""
-    for host, token in _table(given, "gitlab-oauth"):
-        yield host, _token(token.get("token") if isinstance(token, dict) else token, "oauth2")
-    for host, token in _table(given, "gitlab-token"):
+    for host, token in _method_entries(auth, "gitlab-oauth"):
+        yield host, _login_option(token.get("token") if isinstance(token, dict) else token, "oauth2")
+    for host, token in _method_entries(auth, "gitlab-token"):
         if isinstance(token, dict):
-            yield host, _token(token.get("username"), str(token.get("token", "private-token")))
+            yield host, _login_option(token.get("username"), str(token.get("token", "private-token")))
         else:
-            yield host, _token(token, "private-token")
-    for host, pair in _table(given, "http-basic"):
+            yield host, _login_option(token, "private-token")
+    for host, pair in _method_entries(auth, "http-basic"):
         if isinstance(pair, dict):
-            yield host, _token(pair.get("username", ""), str(pair.get("password", "")))
-    for host, token in _table(given, "bearer"):
-        yield host, _option("header", f"Authorization: Bearer {token}")
-    for host, headers in _table(given, "custom-headers"):
-        yield host, _headers(headers)
+            yield host, _login_option(pair.get("username", ""), str(pair.get("password", "")))
+    for host, token in _method_entries(auth, "bearer"):
+        yield host, _curl_option("header", f"Authorization: Bearer {token}")
+    for host, headers in _method_entries(auth, "custom-headers"):
+        yield host, _header_options(headers)
 
 
-def _table(given: Mapping[str, Any], name: str) -> Iterator[tuple[str, Any]]:
-    table = given.get(name)
+def _method_entries(auth: Mapping[str, Any], name: str) -> Iterator[tuple[str, Any]]:
+    table = auth.get(name)
     if isinstance(table, dict):
         yield from table.items()
 
 
-def _token(user: Any, password: str) -> str:
+def _login_option(user: Any, password: str) -> str:
     """Return the curl option for a username and password, or for a GitLab token given as the username."""
-    if password in GITLAB:
-        return _option("header", f"{GITLAB[password]}{user}")
-    return _option("user", f"{user}:{password}")
+    if password in GITLAB_TOKEN_HEADERS:
+        return _curl_option("header", f"{GITLAB_TOKEN_HEADERS[password]}{user}")
+    return _curl_option("user", f"{user}:{password}")
 
 
-def _headers(given: Any) -> str:
-    lines = [given] if isinstance(given, str) else given if isinstance(given, list) else []
-    return "".join(_option("header", str(line)) for line in lines)
+def _header_options(headers: Any) -> str:
+    lines = [headers] if isinstance(headers, str) else headers if isinstance(headers, list) else []
+    return "".join(_curl_option("header", str(line)) for line in lines)
 
 
-def _option(name: str, value: str) -> str:
+def _curl_option(name: str, value: str) -> str:
     quoted = value.replace("\\", "\\\\").replace('"', '\\"')
     return f'{name} = "{quoted}"\n'
 
 
-def _json(source: str, text: str) -> dict[str, Any]:
+def _parse_json(source: str, text: str) -> dict[str, Any]:
     if not text.strip():
         return {}
     try:
@@ -178,14 +184,14 @@ def _json(source: str, text: str) -> dict[str, Any]:
     return value
 
 
-def _problem(work: Work, repository: Repository, credential: Credential | None) -> str:
+def _check_repository(work: BuildContext, repository: Repository, credential: Credential | None) -> str:
     """Return why the repository's index cannot be fetched; empty on success or if only Composer can check it."""
     url, host = repository.url, repository.host
     # Pass credentials on stdin: other processes in the builder can read arguments.
-    result = work.asked(
+    result = work.capture(
         [
             *("curl", "--silent", "--show-error", "--location", "--output", "/dev/null", "--config", "-"),
-            *("--max-time", str(ASK_SECONDS), "--write-out", "%{http_code}", repository.index),
+            *("--max-time", str(REQUEST_TIMEOUT_SECONDS), "--write-out", "%{http_code}", repository.index),
         ],
         credential.option if credential is not None else "",
     )
@@ -195,12 +201,12 @@ def _problem(work: Work, repository: Repository, credential: Credential | None) 
     status = int(result.stdout)
     if credential is not None and not credential.option:
         return ""
-    if status in REFUSED and credential is None:
+    if status in AUTH_FAILURE_CODES and credential is None:
         return (
             f"the repository {url} requires credentials ({status}), but neither {AUTH_FILE} nor {AUTH_VARIABLE} has any"
             f" for {host}"
         )
-    if status in REFUSED and credential is not None:
+    if status in AUTH_FAILURE_CODES and credential is not None:
         return f"the repository {url} rejected the credentials for {host} from {credential.source} ({status})"
     if status >= 400:
         return f"the repository {url} did not return packages.json ({status})"

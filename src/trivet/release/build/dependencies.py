@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import Any
 
 from trivet.errors import BuildError
-from trivet.release.build.work import Work
+from trivet.release.build.context import BuildContext
 
 COMPOSER = "composer/composer"
 COMPOSER_INSTALL = (
@@ -20,9 +20,9 @@ SATISFIES = (
 """PHP snippet that checks a version constraint with the semver library of Debian's Composer."""
 
 
-def install_dependencies(work: Work) -> None:
+def install_dependencies(work: BuildContext) -> None:
     """Install the tools listed under ``dependencies`` in the build user's home directory."""
-    by_language = {language: _versions(tools) for language, tools in work.application.dependencies.items() if tools}
+    by_language = {language: _constraints(tools) for language, tools in work.application.dependencies.items() if tools}
     if not by_language:
         return
     work.log.step("Installing build dependencies...")
@@ -35,7 +35,7 @@ def install_dependencies(work: Work) -> None:
             work.log.warning(f"dependencies.{language} is not supported; continuing without it")
 
 
-def install_packages(work: Work) -> None:
+def install_packages(work: BuildContext) -> None:
     """Install the application's packages according to its ``build.flavor``."""
     application = work.application
     if application.runtime == "php" and application.flavor in ("composer", "default"):
@@ -49,13 +49,13 @@ def install_packages(work: Work) -> None:
         _install(work, ["npm", "install", "--no-audit", "--no-fund"], "Installing npm packages")
 
 
-def _versions(tools: Any) -> dict[str, str]:
+def _constraints(tools: Any) -> dict[str, str]:
     """Return version constraints by package name. For ``php`` they may be nested under ``require``."""
     table = (tools.get("require", tools) if isinstance(tools, dict) else None) or {}
     return {str(name): str(version) for name, version in table.items()}
 
 
-def _install_php_tools(work: Work, tools: dict[str, str]) -> None:
+def _install_php_tools(work: BuildContext, tools: dict[str, str]) -> None:
     tools = dict(tools)
     constraint = tools.pop(COMPOSER, None)
     if constraint is not None and not _has_composer(work, constraint):
@@ -66,24 +66,24 @@ def _install_php_tools(work: Work, tools: dict[str, str]) -> None:
         _install(work, command, f"dependencies.php: installing {', '.join(packages)}")
 
 
-def _has_composer(work: Work, wanted: str) -> bool:
+def _has_composer(work: BuildContext, constraint: str) -> bool:
     """Return whether Debian's Composer satisfies the version constraint."""
-    words = work.asked(["composer", "--no-ansi", "--version"]).stdout.split()
+    words = work.capture(["composer", "--no-ansi", "--version"]).stdout.split()
     version = next((word for word in words if word[:1].isdigit()), "0")
-    if work.asked(["php", "-r", SATISFIES, "--", version, wanted]).returncode != 0:
+    if work.capture(["php", "-r", SATISFIES, "--", version, constraint]).returncode != 0:
         return False
-    work.log.said(f"{COMPOSER} {version} is already installed and satisfies {wanted}")
+    work.log.stdout(f"{COMPOSER} {version} is already installed and satisfies {constraint}")
     return True
 
 
-def _install_node_tools(work: Work, tools: dict[str, str]) -> None:
+def _install_node_tools(work: BuildContext, tools: dict[str, str]) -> None:
     packages = [f"{name}@{version}" for name, version in tools.items()]
     command = ["npm", "install", "--global", "--no-audit", "--no-fund", "--no-progress", *packages]
     _install(work, command, f"dependencies.nodejs: installing {', '.join(packages)}")
 
 
-def _install(work: Work, command: list[str], what: str) -> None:
+def _install(work: BuildContext, command: list[str], description: str) -> None:
     status = work.run(command)
     if status != 0:
         offline = "" if work.settings.network else " (the build setting `network` is off)"
-        raise BuildError(f"{what} failed with status code {status}{offline}. Aborted build.")
+        raise BuildError(f"{description} failed with status code {status}{offline}. Aborted build.")

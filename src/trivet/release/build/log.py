@@ -13,7 +13,7 @@ from typing import TextIO
 
 from trivet.release.build.secrets import Secrets
 
-LONGEST_LINE = 65536
+MAX_LINE_BYTES = 65536
 
 
 class Log:
@@ -35,7 +35,7 @@ class Log:
         """Log the start of a step."""
         self.line(f"  {text}")
 
-    def said(self, text: str) -> None:
+    def stdout(self, text: str) -> None:
         """Log a line of a program's stdout."""
         self.line(f"    {text}")
 
@@ -47,40 +47,40 @@ class Log:
         self._stream.close()
 
 
-class Lines:
+class LineSplitter:
     """Split a byte stream into lines and pass each, without its newline, to a callback.
 
     An overlong line is replaced by a notice: splitting it could cut a secret in two and defeat the masking.
     """
 
-    def __init__(self, take: Callable[[str], None]) -> None:
-        self._take = take
-        self._rest = b""
-        self._left_out = False
+    def __init__(self, on_line: Callable[[str], None]) -> None:
+        self._on_line = on_line
+        self._buffer = b""
+        self._is_too_long = False
 
     def feed(self, chunk: bytes) -> None:
         """Add bytes and emit every complete line."""
         *complete, rest = chunk.split(b"\n")
         for part in complete:
-            self._keep(part)
+            self._append(part)
             self.end()
-        self._keep(rest)
+        self._append(rest)
 
     def end(self) -> None:
         """Emit the buffered line."""
-        if self._left_out:
-            self._take(f"(a line of more than {LONGEST_LINE} bytes was omitted)")
+        if self._is_too_long:
+            self._on_line(f"(a line of more than {MAX_LINE_BYTES} bytes was omitted)")
         else:
             # Progress bars redraw their line with carriage returns; keep only the final state.
-            self._take(self._rest.decode("utf-8", errors="replace").rstrip("\r").rpartition("\r")[2])
-        self._rest, self._left_out = b"", False
+            self._on_line(self._buffer.decode("utf-8", errors="replace").rstrip("\r").rpartition("\r")[2])
+        self._buffer, self._is_too_long = b"", False
 
     def close(self) -> None:
         """Emit the last line if it has no trailing newline."""
-        if self._rest or self._left_out:
+        if self._buffer or self._is_too_long:
             self.end()
 
-    def _keep(self, part: bytes) -> None:
-        self._rest += part
-        if self._left_out or len(self._rest) > LONGEST_LINE:
-            self._rest, self._left_out = b"", True
+    def _append(self, part: bytes) -> None:
+        self._buffer += part
+        if self._is_too_long or len(self._buffer) > MAX_LINE_BYTES:
+            self._buffer, self._is_too_long = b"", True

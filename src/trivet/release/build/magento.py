@@ -12,9 +12,9 @@ import trivet
 from trivet.errors import BuildError
 from trivet.node.agent import archive
 from trivet.node.specs import magento
+from trivet.release.build.context import BuildContext
 from trivet.release.build.recipe import uses_recipe
 from trivet.release.build.settings import BuildSettings
-from trivet.release.build.work import Work
 from trivet.release.project.application import Application
 from trivet.release.project.findings import Report
 from trivet.release.project.shop.files import Files
@@ -41,7 +41,7 @@ DATABASE_XML = r"""<?xml version="1.0"?>
 """
 
 
-def identity(application: Application, settings: BuildSettings) -> list[str]:
+def hash_inputs(application: Application, settings: BuildSettings) -> list[str]:
     """Return the Magento-specific inputs to the release name hash."""
     parts = [f"mariadb {settings.unlisted_database}"] if settings.unlisted_database else []
     if uses_recipe(application):
@@ -49,7 +49,7 @@ def identity(application: Application, settings: BuildSettings) -> list[str]:
     return parts
 
 
-def before_hook(work: Work) -> None:
+def before_hook(work: BuildContext) -> None:
     """Install ``trivet-magento``, and add the environment's MariaDB to Magento's list."""
     if uses_recipe(work.application):
         _write(work, AGENT, f"base64 --decode >{AGENT}", base64.b64encode(archive.build(PACKAGE)).decode(), user=0)
@@ -62,13 +62,13 @@ def before_hook(work: Work) -> None:
         _write(work, DATABASE_FILE, f"mkdir -p {Path(DATABASE_FILE).parent} && cat >{DATABASE_FILE}", content)
 
 
-def after_hook(work: Work) -> None:
+def after_hook(work: BuildContext) -> None:
     """Save the built files that the recipe's mounts would hide at runtime."""
     if uses_recipe(work.application) and work.run([magento.PROGRAM, magento.PACKAGE]) != 0:
         raise BuildError(f"{magento.PROGRAM} {magento.PACKAGE} failed. Aborted build.")
 
 
-def _write(work: Work, path: str, script: str, content: str, **user: int) -> None:
-    result = work.builder.ask_script(script, content, **user)
+def _write(work: BuildContext, path: str, script: str, content: str, **user: int) -> None:
+    result = work.builder.run_script(script, content, **user)
     if result.returncode != 0:
         raise BuildError(f"cannot write {path} in the builder: {result.stderr.strip()}")

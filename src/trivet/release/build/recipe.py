@@ -30,7 +30,7 @@ USES_COMPOSER = re.compile(r"^[^#\n]*\bcomposer\b.*\b(install|update|require|cre
 
 
 @dataclass(frozen=True)
-class Needs:
+class BuilderSpec:
     """The software that an application's builder needs.
 
     Attributes:
@@ -53,7 +53,7 @@ def uses_composer(application: Application) -> bool:
 
 def uses_recipe(application: Application) -> bool:
     """Return whether the build hook calls ``trivet-magento``."""
-    return magento.runs(application.hooks.get("build", ""), magento.BUILD)
+    return magento.hook_calls(application.hooks.get("build", ""), magento.BUILD)
 
 
 def extensions_of(application: Application) -> tuple[str, ...]:
@@ -61,7 +61,7 @@ def extensions_of(application: Application) -> tuple[str, ...]:
     return table.loaded_extensions(application.version, application.extensions, application.disabled_extensions)
 
 
-def needs_of(application: Application, settings: BuildSettings) -> Needs:
+def builder_spec(application: Application, settings: BuildSettings) -> BuilderSpec:
     """Determine the builder image and software for an application.
 
     Raises:
@@ -70,11 +70,11 @@ def needs_of(application: Application, settings: BuildSettings) -> Needs:
     packages: list[str] = [*TOOLS]
     warnings: list[str] = []
     php = ""
-    release = _release_of(application, settings)
+    release = _debian_release(application, settings)
     sources: tuple[PackageSource, ...] = ()
     if application.runtime == "php":
         php = application.version
-        source = _source_for(application, release, settings.php_source)
+        source = _required_source(application, release, settings.php_source)
         sources = (source,) if source else ()
         warnings += _check_extensions(application, release, from_source=source is not None)
         # Install the default extensions even if they are disabled: Debian's Composer depends on some of them.
@@ -101,21 +101,21 @@ def needs_of(application: Application, settings: BuildSettings) -> Needs:
     image = Recipe(
         "-".join(parts), tuple(sorted(set(packages))), commands, release=release.name, package_sources=sources
     )
-    return Needs(image, php, tuple(warnings), archive)
+    return BuilderSpec(image, php, tuple(warnings), archive)
 
 
-def _release_of(application: Application, settings: BuildSettings) -> debian.Release:
+def _debian_release(application: Application, settings: BuildSettings) -> debian.Release:
     """Return the Debian release that provides the application's runtime, which is also the one that its nodes run."""
     version, source = application.version, settings.php_source
     if application.runtime == "php":
         if source is not None and version in php_versions(supplied := _release_of_source(source), source):
             return supplied
         debian_release = debian.release_where(lambda release: release.php == version)
-        choices = _choice("php", lambda release: release.php)
+        choices = _format_choices("php", lambda release: release.php)
         hint = ", or set `php_source` in the inventory to a source that has it"
     elif application.runtime == "nodejs":
         debian_release = debian.release_where(lambda release: release.nodejs == version.split(".")[0])
-        choices, hint = _choice("nodejs", lambda release: release.nodejs), ""
+        choices, hint = _format_choices("nodejs", lambda release: release.nodejs), ""
     else:
         return debian.DEFAULT
     if debian_release is None:
@@ -126,7 +126,7 @@ def _release_of(application: Application, settings: BuildSettings) -> debian.Rel
     return debian_release
 
 
-def _choice(runtime: str, version: Callable[[debian.Release], str]) -> str:
+def _format_choices(runtime: str, version: Callable[[debian.Release], str]) -> str:
     """List the available ``type`` values of a runtime, for an error message."""
     return " or ".join(f"`type: {runtime}:{version(release)}`" for release in debian.RELEASES.values())
 
@@ -137,7 +137,7 @@ def _release_of_source(source: PackageSource) -> debian.Release:
     return debian.RELEASES[source.suite]
 
 
-def _source_for(
+def _required_source(
     application: Application, release: debian.Release, source: PackageSource | None
 ) -> PackageSource | None:
     """Return ``source`` if it provides a PHP version or extension that the application needs and Debian lacks."""
@@ -153,13 +153,13 @@ def _source_for(
 def _check_extensions(application: Application, release: debian.Release, *, from_source: bool) -> list[str]:
     """Return warnings for extensions that cannot be provided or disabled; raise BuildError if one has no package."""
     version, warnings = application.version, []
-    disabled = set(map(table.canonical, application.disabled_extensions))
-    for name in (name for name in application.extensions if table.canonical(name) not in disabled):
+    disabled = set(map(table.normalize_extension, application.disabled_extensions))
+    for name in (name for name in application.extensions if table.normalize_extension(name) not in disabled):
         availability = table.availability(name, version, from_source=from_source)
         if availability is Availability.UNSERVED:
             warnings.append(
                 f"{application.file}: runtime.extensions: `{name}` is not supported"
-                f" ({table.UNSERVED[table.canonical(name)]}); the application is built and runs without it"
+                f" ({table.UNSUPPORTED[table.normalize_extension(name)]}); the application is built and runs without it"
             )
         elif availability is Availability.UNAVAILABLE:
             in_source = table.availability(name, version, from_source=True) is Availability.PACKAGED

@@ -16,14 +16,14 @@ from cyclonedx.output.json import JsonV1Dot6
 from packageurl import PackageURL
 
 COMPOSER_INSTALLED, COMPOSER_LOCK, NPM_LOCK = "vendor/composer/installed.json", "composer.lock", "package-lock.json"
-READ = (COMPOSER_INSTALLED, COMPOSER_LOCK, NPM_LOCK)
+PACKAGE_FILES = (COMPOSER_INSTALLED, COMPOSER_LOCK, NPM_LOCK)
 """The files of a release that list its packages."""
 PART = "trivet:part"
 RELEASE, BUILDER = "release", "builder"
 DEBIAN_QUERY = ("dpkg-query", "--show", "--showformat", "${Package} ${Version} ${Architecture}\\n")
 
 
-def list_of(release: str, tree_id: str, files: Mapping[str, bytes], debian: str) -> str:
+def generate(release: str, tree_id: str, files: Mapping[str, bytes], debian_packages: str) -> str:
     """Return the SBOM of a release as JSON.
 
     Args:
@@ -32,10 +32,12 @@ def list_of(release: str, tree_id: str, files: Mapping[str, bytes], debian: str)
     """
     application = Component(name=release, version=tree_id, type=ComponentType.APPLICATION, bom_ref=release)
     bom = Bom(serial_number=_serial(release), metadata=BomMetaData(component=application))
-    components = {component.bom_ref.value: component for component in (*_of_composer(files), *_of_npm(files))}
+    components = {
+        component.bom_ref.value: component for component in (*_composer_components(files), *_npm_components(files))
+    }
     for component in components.values():
         bom.components.add(component)
-    for component in _of_debian(debian):
+    for component in _debian_components(debian_packages):
         bom.components.add(component)
     bom.register_dependency(application, components.values())
     with warnings.catch_warnings():
@@ -44,7 +46,7 @@ def list_of(release: str, tree_id: str, files: Mapping[str, bytes], debian: str)
         return JsonV1Dot6(bom).output_as_string(indent=2) + "\n"
 
 
-def for_other(text: str, release: str, tree_id: str) -> str:
+def copy_for_release(text: str, release: str, tree_id: str) -> str:
     """Adapt an SBOM for another release with the same packages."""
     previous = json.loads(text)["metadata"]["component"]
     text = text.replace(str(_serial(previous["name"])), str(_serial(release)))
@@ -55,13 +57,13 @@ def _serial(release: str) -> uuid.UUID:
     return uuid.uuid5(uuid.NAMESPACE_URL, release)
 
 
-def _of_composer(files: Mapping[str, bytes]) -> Iterator[Component]:
+def _composer_components(files: Mapping[str, bytes]) -> Iterator[Component]:
     """Yield the installed Composer packages, or the locked ones if there is no ``installed.json``."""
-    installed = _json(files.get(COMPOSER_INSTALLED, b""))
+    installed = _parse_json(files.get(COMPOSER_INSTALLED, b""))
     if installed is not None:
         packages = installed.get("packages", []) if isinstance(installed, dict) else installed
     else:
-        packages = (_json(files.get(COMPOSER_LOCK, b"")) or {}).get("packages", [])
+        packages = (_parse_json(files.get(COMPOSER_LOCK, b"")) or {}).get("packages", [])
     for package in packages:
         vendor, _, name = str(package.get("name", "")).rpartition("/")
         version = str(package.get("version", ""))
@@ -69,17 +71,17 @@ def _of_composer(files: Mapping[str, bytes]) -> Iterator[Component]:
             yield _component(PackageURL("composer", vendor or None, name, version or None), RELEASE)
 
 
-def _of_npm(files: Mapping[str, bytes]) -> Iterator[Component]:
+def _npm_components(files: Mapping[str, bytes]) -> Iterator[Component]:
     """Yield the npm packages. Since npm 7, the lock file keys them by a path that ends with the package name."""
-    for folder, package in (_json(files.get(NPM_LOCK, b"")) or {}).get("packages", {}).items():
+    for folder, package in (_parse_json(files.get(NPM_LOCK, b"")) or {}).get("packages", {}).items():
         _, _, full = folder.rpartition("node_modules/")
         scope, _, name = full.rpartition("/")
         if folder and name and not package.get("link") and not package.get("dev"):
             yield _component(PackageURL("npm", scope or None, name, str(package.get("version", "")) or None), RELEASE)
 
 
-def _of_debian(answer: str) -> Iterator[Component]:
-    for line in answer.splitlines():
+def _debian_components(output: str) -> Iterator[Component]:
+    for line in output.splitlines():
         name, version, architecture = line.split()
         yield _component(PackageURL("deb", "debian", name, version, {"arch": architecture}), BUILDER)
 
@@ -98,7 +100,7 @@ def _component(purl: PackageURL, part: str) -> Component:
     )
 
 
-def _json(content: bytes) -> Any:
+def _parse_json(content: bytes) -> Any:
     """Parse JSON; return None if the content is empty or invalid."""
     try:
         return json.loads(content) if content else None

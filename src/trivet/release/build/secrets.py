@@ -7,7 +7,7 @@ import json
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-SHORTEST = 6
+MIN_SECRET_LENGTH = 6
 """Shorter values are ignored, because they would match by chance."""
 MASK = "***"
 
@@ -20,8 +20,10 @@ class Secrets:
     """
 
     def __init__(self, secrets: Mapping[str, str]) -> None:
-        whole = {value for text in secrets.values() for value in _values(text) if len(value) >= SHORTEST}
-        lines = {line.strip() for value in whole for line in value.splitlines() if len(line.strip()) >= SHORTEST}
+        whole = {value for text in secrets.values() for value in _values(text) if len(value) >= MIN_SECRET_LENGTH}
+        lines = {
+            line.strip() for value in whole for line in value.splitlines() if len(line.strip()) >= MIN_SECRET_LENGTH
+        }
         # Longest first, so that a secret that starts with another one is masked completely.
         self._in_logs = sorted(whole | lines, key=lambda value: (-len(value), value))
         self._in_files = [value.encode() for value in sorted(whole)]
@@ -36,7 +38,7 @@ class Secrets:
             text = text.replace(value, MASK)
         return text
 
-    def stand_in(self, content: bytes) -> bool:
+    def occur_in(self, content: bytes) -> bool:
         return any(value in content for value in self._in_files)
 
 
@@ -44,18 +46,18 @@ def _values(text: str) -> Iterator[str]:
     yield text.strip()
     if text.lstrip().startswith("{"):
         try:
-            yield from _texts(json.loads(text))
+            yield from _json_strings(json.loads(text))
         except ValueError:
             return
 
 
-def _texts(value: Any) -> Iterator[str]:
+def _json_strings(value: Any) -> Iterator[str]:
     if isinstance(value, str):
         yield value
     elif isinstance(value, list):
         for item in value:
-            yield from _texts(item)
+            yield from _json_strings(item)
     elif isinstance(value, dict):
         for key, item in value.items():
             if key != "username":
-                yield from _texts(item)
+                yield from _json_strings(item)

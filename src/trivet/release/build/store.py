@@ -14,20 +14,20 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from trivet.containers.locks import locked, taken_folder
+from trivet.containers.locks import lock_directory, locked
 from trivet.errors import BuildError
 from trivet.node.health import formats
 from trivet.release.build.archive import sha256_of
 
 FORMAT = formats.RELEASE.number
-ARCHIVE, MANIFEST, PARTS, LOG = "archive.tar.zst", "release.json", "sbom.cdx.json", "build.log"
+ARCHIVE, MANIFEST, SBOM, LOG = "archive.tar.zst", "release.json", "sbom.cdx.json", "build.log"
 SUPERSEDED = "superseded"
 ID_DIGITS = 12
 """Length of the hash in a release name."""
 STAGED, FAILED, REPLACED, LOCK = ".building-", "failed", ".replaced-", ".lock"
 
 
-class LaterRelease(BuildError):
+class NewerReleaseError(BuildError):
     """The release was built by a newer Trivet version."""
 
 
@@ -64,7 +64,7 @@ class Release:
     @property
     def parts(self) -> Path:
         """Path of the CycloneDX SBOM, which lists the release's packages and build tools."""
-        return self.directory / PARTS
+        return self.directory / SBOM
 
 
 class Store:
@@ -105,7 +105,7 @@ class Store:
         try:
             taken = self._read(name).sha256 != sha256
         except BuildError as error:
-            taken = isinstance(error, LaterRelease)
+            taken = isinstance(error, NewerReleaseError)
         digest = hashlib.sha256(f"{name} {sha256}".encode()).hexdigest()
         return f"{name.rpartition('-')[0]}-{digest[:ID_DIGITS]}" if taken else name
 
@@ -166,19 +166,19 @@ class Store:
         """
         folder = self.directory / f"{STAGED}{name}"
         with locked(self.directory / LOCK):
-            self._remove_left_over()
+            self._remove_abandoned()
             folder.mkdir(parents=True)
-            lock = taken_folder(folder)
+            lock = lock_directory(folder)
         try:
             yield folder
         finally:
             shutil.rmtree(folder, ignore_errors=True)
             os.close(lock)
 
-    def _remove_left_over(self) -> None:
+    def _remove_abandoned(self) -> None:
         for folder in self.directory.glob(f"{STAGED}*"):
             with suppress(BlockingIOError):
-                lock = taken_folder(folder)
+                lock = lock_directory(folder)
                 shutil.rmtree(folder)
                 os.close(lock)
 
@@ -235,9 +235,11 @@ class Store:
                 size_bytes=int(manifest["archive"]["bytes"]),
             )
         except formats.LaterFormat as error:
-            raise LaterRelease(f"cannot read release {name} in {self.directory}: {error}") from error
+            raise NewerReleaseError(f"cannot read release {name} in {self.directory}: {error}") from error
         except (OSError, ValueError, KeyError, TypeError) as error:
             raise self._damaged(name, f"{MANIFEST} cannot be read: {error}") from error
 
-    def _damaged(self, name: str, why: str) -> BuildError:
-        return BuildError(f"release {name} in {self.directory} is damaged: {why}", "trivet release build DIR --rebuild")
+    def _damaged(self, name: str, reason: str) -> BuildError:
+        return BuildError(
+            f"release {name} in {self.directory} is damaged: {reason}", "trivet release build DIR --rebuild"
+        )

@@ -16,16 +16,16 @@ from pathlib import Path
 from trivet.errors import InputError
 from trivet.release.build.tree_id import tree_id
 
-SHORTCUTS = ("core.sparseCheckout", "index.sparse", "core.ignoreStat", "core.fsmonitor", "core.splitIndex")
+DISABLED_GIT_SETTINGS = ("core.sparseCheckout", "index.sparse", "core.ignoreStat", "core.fsmonitor", "core.splitIndex")
 """Git settings to disable, because they make Git skip files or write next to the real index."""
-NAMES_AT_ONCE = 2000
-SUBMODULE = "160000"
-LINK = "120000"
+PATHS_PER_COMMAND = 2000
+SUBMODULE_MODE = "160000"
+SYMLINK_MODE = "120000"
 QUARANTINE = ("GIT_OBJECT_DIRECTORY", "GIT_ALTERNATE_OBJECT_DIRECTORIES", "GIT_QUARANTINE_PATH")
 """In a push hook, new objects are in a quarantine directory until the push is accepted (git-receive-pack(1))."""
 NO_REPOSITORY = "not a git repository (or any "
 """Git's message outside any repository; unreadable and untrusted repositories produce other messages."""
-TRUST = "git config --global --add safe.directory"
+TRUST_COMMAND = "git config --global --add safe.directory"
 MODULES = ".gitmodules"
 GIT_SECONDS = 600.0
 
@@ -71,10 +71,10 @@ class Tree:
         """
         folder = self.folder(root)
         if not _in_work_tree(self.directory):
-            _refuse_empty_submodules(self.directory, folder)
-            return _of_plain_folder(folder)
+            _reject_empty_submodules(self.directory, folder)
+            return _directory_contents(folder)
         with tempfile.TemporaryDirectory(prefix="trivet-tree-") as scratch:
-            return _of_work_tree(self.directory, folder, self.commit, Path(scratch))
+            return _work_tree_contents(self.directory, folder, self.commit, Path(scratch))
 
     def folder(self, root: str) -> Path:
         """Return the path of an application's root directory.
@@ -105,7 +105,7 @@ def tree_of_directory(directory: Path) -> Tree:
     directory = directory.resolve()
     if not _in_work_tree(directory):
         return Tree(directory, None)
-    head = _git(["rev-parse", "--verify", "--quiet", "HEAD^{commit}"], directory, {}, silent=1)
+    head = _git(["rev-parse", "--verify", "--quiet", "HEAD^{commit}"], directory, {}, no_match_code=1)
     return Tree(directory, head.strip() or None)
 
 
@@ -129,43 +129,43 @@ def tree_of_commit(repository: Path, ref: str) -> Iterator[Tree]:
         environment = {**quarantine, "GIT_INDEX_FILE": f"{scratch}/index"}
         _git(["read-tree", commit], repository, environment)
         listing = _git(["ls-files", "--stage", "-z"], repository, environment)
-        _refuse_submodules(listing)
+        _reject_submodules(listing)
         _git(
             [f"--git-dir={git_directory}", f"--work-tree={files}", "checkout-index", "--all", "--quiet"],
             files,
             environment,
         )
-        _refuse_links_out(files, listing)
+        _reject_external_links(files, listing)
         yield Tree(files, commit)
 
 
-def _of_work_tree(directory: Path, folder: Path, commit: str | None, scratch: Path) -> Contents:
+def _work_tree_contents(directory: Path, folder: Path, commit: str | None, scratch: Path) -> Contents:
     """List a work tree's files using a temporary index and object store, leaving the repository unchanged."""
     objects = scratch / "objects"
     objects.mkdir()
-    repository_objects = _path(directory, "objects")
+    repository_objects = _git_path(directory, "objects")
     environment = {
         "GIT_INDEX_FILE": str(scratch / "index"),
         "GIT_OBJECT_DIRECTORY": str(objects),
         "GIT_ALTERNATE_OBJECT_DIRECTORIES": str(repository_objects),
-        "GIT_CONFIG_COUNT": str(len(SHORTCUTS)),
-        **{f"GIT_CONFIG_KEY_{number}": name for number, name in enumerate(SHORTCUTS)},
-        **{f"GIT_CONFIG_VALUE_{number}": "false" for number in range(len(SHORTCUTS))},
+        "GIT_CONFIG_COUNT": str(len(DISABLED_GIT_SETTINGS)),
+        **{f"GIT_CONFIG_KEY_{number}": name for number, name in enumerate(DISABLED_GIT_SETTINGS)},
+        **{f"GIT_CONFIG_VALUE_{number}": "false" for number in range(len(DISABLED_GIT_SETTINGS))},
     }
-    index = _path(directory, "index")
+    index = _git_path(directory, "index")
     if index.exists():
         # The existing index lets Git skip reading unchanged files.
         shutil.copy2(index, scratch / "index")
-        _reveal_files(directory, folder, environment)
+        _clear_skip_flags(directory, folder, environment)
     _git(["add", "--all", "--", "."], directory, environment)
-    contents = _contents(folder, environment)
+    contents = _index_contents(folder, environment)
     if commit is None:
         return contents
     changed = _git(["diff-index", "--cached", "--name-only", "-z", "--relative", commit], folder, environment)
     return replace(contents, uncommitted=tuple(name for name in changed.split("\0") if name))
 
 
-def _reveal_files(directory: Path, folder: Path, environment: Mapping[str, str]) -> None:
+def _clear_skip_flags(directory: Path, folder: Path, environment: Mapping[str, str]) -> None:
     """Clear the assume-unchanged and skip-worktree flags, so that the tree id reflects the files on disk.
 
     Raises:
@@ -181,26 +181,26 @@ def _reveal_files(directory: Path, folder: Path, environment: Mapping[str, str])
                 f"{folder / name} is not on disk, because the checkout is sparse; a build needs every file",
                 f"git -C {directory} sparse-checkout disable",
             )
-    for start in range(0, len(flagged), NAMES_AT_ONCE):
-        names = [name for _, name in flagged[start : start + NAMES_AT_ONCE]]
+    for start in range(0, len(flagged), PATHS_PER_COMMAND):
+        names = [name for _, name in flagged[start : start + PATHS_PER_COMMAND]]
         for option in ("--no-assume-unchanged", "--no-skip-worktree"):
             _git(["update-index", option, "--", *names], folder, environment)
 
 
-def _of_plain_folder(folder: Path) -> Contents:
+def _directory_contents(folder: Path) -> Contents:
     """List all files of a directory outside Git; no ignore rules apply."""
     submodules: list[str] = []
     object_id, blobs = tree_id(folder, submodules)
     if submodules:
-        raise _submodule(submodules[0])
+        raise _submodule_error(submodules[0])
     if object_id is None:
         raise InputError(f"{folder} has no files to build")
     return Contents(object_id, tuple(blobs), (), blobs)
 
 
-def _contents(folder: Path, environment: Mapping[str, str]) -> Contents:
+def _index_contents(folder: Path, environment: Mapping[str, str]) -> Contents:
     listing = _git(["ls-files", "--stage", "-z"], folder, environment)
-    _refuse_submodules(listing)
+    _reject_submodules(listing)
     entries = (entry.partition("\t") for entry in listing.split("\0") if entry)
     blobs = {name: staged.rpartition(" ")[0] for staged, _, name in entries}
     if not blobs:
@@ -210,28 +210,28 @@ def _contents(folder: Path, environment: Mapping[str, str]) -> Contents:
     return Contents(object_id.strip(), tuple(blobs), (), blobs)
 
 
-def _refuse_submodules(listed: str) -> None:
+def _reject_submodules(listing: str) -> None:
     """Raise InputError if the output of ``git ls-files --stage -z`` lists a submodule, which would be built empty."""
-    for entry in listed.split("\0"):
-        if entry.startswith(SUBMODULE):
-            raise _submodule(entry.partition("\t")[2])
+    for entry in listing.split("\0"):
+        if entry.startswith(SUBMODULE_MODE):
+            raise _submodule_error(entry.partition("\t")[2])
 
 
-def _submodule(name: str) -> InputError:
+def _submodule_error(name: str) -> InputError:
     return InputError(
         f"{name} is a Git submodule, so its files are not part of the tree",
         f"commit its files: git rm --cached {name}; rm -rf {name}/.git; git add {name}",
     )
 
 
-def _refuse_links_out(files: Path, listed: str) -> None:
+def _reject_external_links(files: Path, listing: str) -> None:
     """Raise InputError if a symlink in the checkout points to a file elsewhere on this machine.
 
     Dangling symlinks, such as those into ``/app``, are harmless.
     """
     root = files.resolve()
-    for entry in listed.split("\0"):
-        if not entry.startswith(LINK):
+    for entry in listing.split("\0"):
+        if not entry.startswith(SYMLINK_MODE):
             continue
         name = entry.partition("\t")[2]
         target = os.path.realpath(files / name)
@@ -245,7 +245,7 @@ def _in_work_tree(directory: Path) -> bool:
     Raises:
         InputError: Git cannot read the repository. Continuing would build ignored files, such as credentials.
     """
-    result = _tried(["rev-parse", "--is-inside-work-tree"], directory, {})
+    result = _run_git(["rev-parse", "--is-inside-work-tree"], directory, {})
     if result.returncode != 0 and NO_REPOSITORY in os.fsdecode(result.stderr):
         if (directory / ".git").exists():
             raise InputError(
@@ -253,17 +253,17 @@ def _in_work_tree(directory: Path) -> bool:
                 f"git clone it again, or build all files: rm -r {directory}/.git",
             )
         return False
-    if _answer(result, directory).strip() != "true":
+    if _checked_output(result, directory).strip() != "true":
         return False
-    return not _git(["check-ignore", "--", str(directory)], directory, {}, silent=1)
+    return not _git(["check-ignore", "--", str(directory)], directory, {}, no_match_code=1)
 
 
-def _refuse_empty_submodules(directory: Path, folder: Path) -> None:
+def _reject_empty_submodules(directory: Path, folder: Path) -> None:
     """Raise InputError if an exported repository lacks the files of a submodule."""
     if not (directory / MODULES).is_file():
         return
     arguments = ["config", "--file", MODULES, "--null", "--get-regexp", r"^submodule\..*\.path$"]
-    for entry in _git(arguments, directory, {}, silent=1).split("\0"):
+    for entry in _git(arguments, directory, {}, no_match_code=1).split("\0"):
         name = entry.partition("\n")[2]
         path = directory / name
         if name and path.is_relative_to(folder) and not (path.is_dir() and any(path.iterdir())):
@@ -272,17 +272,19 @@ def _refuse_empty_submodules(directory: Path, folder: Path) -> None:
             )
 
 
-def _path(directory: Path, name: str) -> Path:
+def _git_path(directory: Path, name: str) -> Path:
     return directory / _git(["rev-parse", "--git-path", name], directory, {}).rstrip("\n")
 
 
-def _git(arguments: list[str], directory: Path, environment: Mapping[str, str], *, silent: int = 0) -> str:
+def _git(arguments: list[str], directory: Path, environment: Mapping[str, str], *, no_match_code: int = 0) -> str:
     """Run Git and return its stdout. The exit code ``no_match_code`` gives an empty string; other failures raise."""
-    result = _tried(arguments, directory, environment)
-    return "" if silent and result.returncode == silent else _answer(result, directory)
+    result = _run_git(arguments, directory, environment)
+    return "" if no_match_code and result.returncode == no_match_code else _checked_output(result, directory)
 
 
-def _tried(arguments: list[str], directory: Path, environment: Mapping[str, str]) -> subprocess.CompletedProcess[bytes]:
+def _run_git(
+    arguments: list[str], directory: Path, environment: Mapping[str, str]
+) -> subprocess.CompletedProcess[bytes]:
     # Do not inherit the repository and index of a calling Git hook.
     inherited = {name: value for name, value in os.environ.items() if not name.startswith("GIT_")}
     return subprocess.run(
@@ -296,13 +298,13 @@ def _tried(arguments: list[str], directory: Path, environment: Mapping[str, str]
     )
 
 
-def _answer(asked: subprocess.CompletedProcess[bytes], directory: Path) -> str:
-    if asked.returncode == 0:
-        return os.fsdecode(asked.stdout)
-    stderr_lines = os.fsdecode(asked.stderr).strip().splitlines()
-    trust_command = next((line.strip() for line in stderr_lines if line.strip().startswith(TRUST)), None)
+def _checked_output(result: subprocess.CompletedProcess[bytes], directory: Path) -> str:
+    if result.returncode == 0:
+        return os.fsdecode(result.stdout)
+    stderr_lines = os.fsdecode(result.stderr).strip().splitlines()
+    trust_command = next((line.strip() for line in stderr_lines if line.strip().startswith(TRUST_COMMAND)), None)
     if trust_command is not None:
         raise InputError(
             f"{directory} belongs to another user; Git reads it only if you mark it as safe", trust_command
         )
-    raise InputError(f"git {asked.args[1]} failed in {directory}: {' / '.join(stderr_lines[-3:])}")
+    raise InputError(f"git {result.args[1]} failed in {directory}: {' / '.join(stderr_lines[-3:])}")

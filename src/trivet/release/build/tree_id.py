@@ -13,8 +13,8 @@ from pathlib import Path
 
 from trivet.errors import InputError
 
-BLOCK = 1 << 20
-FILE, EXECUTABLE, LINK, FOLDER = b"100644", b"100755", b"120000", b"40000"
+CHUNK_BYTES = 1 << 20
+FILE, EXECUTABLE, LINK, DIRECTORY = b"100644", b"100755", b"120000", b"40000"
 
 
 def tree_id(folder: Path, submodules: list[str]) -> tuple[str | None, dict[str, str]]:
@@ -27,13 +27,13 @@ def tree_id(folder: Path, submodules: list[str]) -> tuple[str | None, dict[str, 
     """
     blobs: dict[str, str] = {}
     try:
-        digest = _folder(folder, "", blobs, submodules)
+        digest = _hash_directory(folder, "", blobs, submodules)
     except OSError as error:
         raise InputError(f"{error.filename or folder} cannot be read: {error.strerror}") from error
     return (digest.hex() if digest is not None else None), dict(sorted(blobs.items()))
 
 
-def _folder(path: Path, inner: str, names: dict[str, str], submodules: list[str]) -> bytes | None:
+def _hash_directory(path: Path, prefix: str, blobs: dict[str, str], submodules: list[str]) -> bytes | None:
     """Return the tree id, or None for a directory without files, which Git omits."""
     entries: list[tuple[bytes, bytes, bytes]] = []
     with os.scandir(path) as children:
@@ -44,37 +44,37 @@ def _folder(path: Path, inner: str, names: dict[str, str], submodules: list[str]
                     continue
                 subdirectory = path / entry.name
                 if (subdirectory / ".git").exists():
-                    submodules.append(inner + entry.name)
-                if (digest := _folder(subdirectory, f"{inner}{entry.name}/", names, submodules)) is not None:
-                    entries.append((name, FOLDER, digest))
+                    submodules.append(prefix + entry.name)
+                if (digest := _hash_directory(subdirectory, f"{prefix}{entry.name}/", blobs, submodules)) is not None:
+                    entries.append((name, DIRECTORY, digest))
                 continue
             if entry.is_symlink():
-                entries.append((name, LINK, _object(b"blob", os.fsencode((path / entry.name).readlink()))))
+                entries.append((name, LINK, _hash_object(b"blob", os.fsencode((path / entry.name).readlink()))))
             elif entry.is_file():
                 executable = entry.stat().st_mode & stat.S_IXUSR
-                entries.append((name, EXECUTABLE if executable else FILE, _file(path / entry.name)))
+                entries.append((name, EXECUTABLE if executable else FILE, _hash_file(path / entry.name)))
             else:
                 continue
-            names[inner + entry.name] = f"{entries[-1][1].decode()} {entries[-1][2].hex()}"
+            blobs[prefix + entry.name] = f"{entries[-1][1].decode()} {entries[-1][2].hex()}"
     if not entries:
         return None
     # Git sorts a directory as if its name ended with a slash.
-    entries.sort(key=lambda item: item[0] + b"/" if item[1] == FOLDER else item[0])
-    return _object(b"tree", b"".join(mode + b" " + name + b"\0" + digest for name, mode, digest in entries))
+    entries.sort(key=lambda item: item[0] + b"/" if item[1] == DIRECTORY else item[0])
+    return _hash_object(b"tree", b"".join(mode + b" " + name + b"\0" + digest for name, mode, digest in entries))
 
 
-def _file(path: Path) -> bytes:
+def _hash_file(path: Path) -> bytes:
     with path.open("rb") as stream:
         digest = hashlib.sha1(b"blob %d\0" % os.fstat(stream.fileno()).st_size, usedforsecurity=False)
-        while block := stream.read(BLOCK):
+        while block := stream.read(CHUNK_BYTES):
             digest.update(block)
     return digest.digest()
 
 
 def blob_id(content: bytes) -> str:
     """Return the Git blob id of a file's content."""
-    return _object(b"blob", content).hex()
+    return _hash_object(b"blob", content).hex()
 
 
-def _object(kind: bytes, content: bytes) -> bytes:
+def _hash_object(kind: bytes, content: bytes) -> bytes:
     return hashlib.sha1(b"%s %d\0%s" % (kind, len(content), content), usedforsecurity=False).digest()

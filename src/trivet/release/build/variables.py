@@ -19,7 +19,7 @@ from trivet.release.project.application import Application
 from trivet.release.project.variables import ENVIRONMENT, INI
 
 PREFIXES = ("MAGENTO_CLOUD_", "PLATFORM_")
-AUTHORITIES = "/etc/ssl/certs/ca-certificates.crt"
+CA_BUNDLE = "/etc/ssl/certs/ca-certificates.crt"
 CACHE = "/cache"
 """Mount point of the persistent build cache in a builder."""
 PATH = (
@@ -27,17 +27,17 @@ PATH = (
 )
 
 
-def environment_of(application: Application, settings: BuildSettings, tree_id: str) -> dict[str, str]:
+def build_environment(application: Application, settings: BuildSettings, tree_id: str) -> dict[str, str]:
     """Return the environment variables for all build commands, including secrets."""
     variables = {**settings.variables, **settings.secrets}
     cloud = {
         "APP_DIR": "/app",
-        "APPLICATION": encoded(described(application)),
+        "APPLICATION": encode_json(describe_application(application)),
         "APPLICATION_NAME": application.name,
         "CACHE_DIR": CACHE,
         "PROJECT": settings.project,
         "TREE_ID": tree_id,
-        "VARIABLES": encoded(
+        "VARIABLES": encode_json(
             {name: value for name, value in variables.items() if not name.startswith((ENVIRONMENT, INI))}
         ),
     }
@@ -49,8 +49,8 @@ def environment_of(application: Application, settings: BuildSettings, tree_id: s
         "LANG": "C.UTF-8",
         "PATH": PATH,
         # Node.js and OpenSSL do not use this CA bundle by default.
-        "NODE_EXTRA_CA_CERTS": AUTHORITIES,
-        "SSL_CERT_FILE": AUTHORITIES,
+        "NODE_EXTRA_CA_CERTS": CA_BUNDLE,
+        "SSL_CERT_FILE": CA_BUNDLE,
         "COMPOSER_HOME": f"{HOME}/.composer",
         "COMPOSER_CACHE_DIR": f"{CACHE}/composer",
         "npm_config_cache": f"{CACHE}/npm",
@@ -61,7 +61,7 @@ def environment_of(application: Application, settings: BuildSettings, tree_id: s
     }
 
 
-def described(application: Application) -> dict[str, Any]:
+def describe_application(application: Application) -> dict[str, Any]:
     """Return the value of ``MAGENTO_CLOUD_APPLICATION`` before encoding."""
     return {
         "name": application.name,
@@ -82,7 +82,7 @@ def described(application: Application) -> dict[str, Any]:
     }
 
 
-def ini_of(application: Application, settings: BuildSettings) -> str:
+def render_ini(application: Application, settings: BuildSettings) -> str:
     """Return the PHP settings of the application and the build in php.ini format."""
     variables = {**settings.variables, **settings.secrets}
     php_settings = {
@@ -92,12 +92,14 @@ def ini_of(application: Application, settings: BuildSettings) -> str:
     return "".join(f"{name} = {_quoted(value)}\n" for name, value in php_settings.items())
 
 
-def exports(environment: Mapping[str, str]) -> str:
+def render_exports(environment: Mapping[str, str]) -> str:
     """Return a ``sh`` script that exports the variables."""
-    return "".join(f"export {name}={shlex.quote(value)}\n" for name, value in environment.items() if _is_name(name))
+    return "".join(
+        f"export {name}={shlex.quote(value)}\n" for name, value in environment.items() if _is_variable_name(name)
+    )
 
 
-def encoded(value: Any) -> str:
+def encode_json(value: Any) -> str:
     """Return a value as base64-encoded JSON."""
     return base64.b64encode(json.dumps(value).encode()).decode()
 
@@ -106,5 +108,5 @@ def _quoted(value: str) -> str:
     return '"' + value.replace("\\", "\\\\").replace('"', '\\"') + '"'
 
 
-def _is_name(name: str) -> bool:
+def _is_variable_name(name: str) -> bool:
     return name.isascii() and name.isidentifier()

@@ -23,7 +23,7 @@ from trivet.node.services.application import ece_tools, recipes
 from trivet.node.specs.application import BUILT
 from trivet.node.specs.magento import STATIC_BY_BUILD
 from trivet.release.build.store import Release, Store
-from trivet.release.build.tree import LINK, Contents
+from trivet.release.build.tree import SYMLINK_MODE, Contents
 from trivet.release.project.application import Application
 from trivet.release.project.nodejs import uses_nodejs
 
@@ -54,7 +54,7 @@ class Sources:
         (folder / FILE).write_text(json.dumps(asdict(self)), encoding="utf-8")
 
 
-def sources_of(contents: Contents, folder: Path, application: Application, given: str) -> Sources | None:
+def collect_sources(contents: Contents, folder: Path, application: Application, inputs_hash: str) -> Sources | None:
     """Return the inputs of a build; None if it might read verbatim files or install different packages each time.
 
     Args:
@@ -64,9 +64,9 @@ def sources_of(contents: Contents, folder: Path, application: Application, given
         return None
     if "composer.lock" not in contents.blobs or _has_scripts(folder / "composer.json"):
         return None
-    rest, verbatim = hashlib.sha256(given.encode()), {}
+    rest, verbatim = hashlib.sha256(inputs_hash.encode()), {}
     for name, blob in sorted(contents.blobs.items()):
-        if VERBATIM.fullmatch(name) and not blob.startswith(LINK):
+        if VERBATIM.fullmatch(name) and not blob.startswith(SYMLINK_MODE):
             verbatim[name] = blob
         else:
             rest.update(os.fsencode(f"{blob} {name}\0"))
@@ -92,7 +92,7 @@ def _has_scripts(path: Path) -> bool:
     return False
 
 
-def base_for(sources: Sources, store: Store) -> tuple[Release, dict[str, str | None]] | None:
+def find_base_release(sources: Sources, store: Store) -> tuple[Release, dict[str, str | None]] | None:
     """Return the newest release that differs only in verbatim files, and the old blob id of each (None if new)."""
     for release in store.list():
         with suppress(OSError, ValueError, KeyError, TypeError, BuildError):
@@ -104,7 +104,7 @@ def base_for(sources: Sources, store: Store) -> tuple[Release, dict[str, str | N
     return None
 
 
-def made_of(changed: Mapping[str, object]) -> tuple[str, ...]:
+def derived_paths(changed: Mapping[str, object]) -> tuple[str, ...]:
     """Return the paths whose presence in a release shows that its build processed such files."""
     has_web = any(match["web"] for name in changed if (match := VERBATIM.fullmatch(name)))
     return (*MINIFIED, *([STATIC_BY_BUILD] if has_web else []))

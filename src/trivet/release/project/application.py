@@ -11,24 +11,24 @@ from functools import cached_property
 from typing import Any
 
 from trivet.release.project import cron, keys
-from trivet.release.project.findings import Report, near
-from trivet.release.project.locations import inside, read_locations
-from trivet.release.project.reader import Leaf, Table, plain
+from trivet.release.project.findings import Report, did_you_mean
+from trivet.release.project.locations import normalize_path, read_locations
+from trivet.release.project.reader import Leaf, Table, to_plain
 from trivet.release.project.section import Section, as_text, as_written
-from trivet.release.project.services import disk, older
-from trivet.release.project.sizes import misread_by_php
-from trivet.user_input import called, unseen
+from trivet.release.project.services import is_older, read_disk
+from trivet.release.project.sizes import php_size_warning
+from trivet.user_input import describe_character, find_invisible
 
 RUNTIMES = ("php", "nodejs")
-UNSERVED_RUNTIMES = ("dotnet", "elixir", "golang", "java", "lisp", "python", "ruby", "rust")
+UNSUPPORTED_RUNTIMES = ("dotnet", "elixir", "golang", "java", "lisp", "python", "ruby", "rust")
 OLDEST_PHP = (8, 1)
 FLAVORS = ("none", "composer", "default")
 SOURCES = ("shared", "local", "service", "tmp", "storage", "instance")
-LONGEST_CRON_SECONDS = 86400
+MAX_CRON_SECONDS = 86400
 CRON_SHUTDOWN_SECONDS = 10
-LONGEST_NAME = 64
+MAX_NAME_LENGTH = 64
 """Application, cron and worker names become part of systemd unit names."""
-LARGEST_VARIABLE_BYTES = 128 * 1024
+MAX_VARIABLE_BYTES = 128 * 1024
 """Kernel limit for one environment variable, including its name (``MAX_ARG_STRLEN``)."""
 RESERVED_VARIABLE = re.compile(
     r"TRIVET_NODES|(MAGENTO_CLOUD|PLATFORM)_(APP_DIR|APPLICATION|APPLICATION_NAME|BRANCH|DOCUMENT_ROOT|ENVIRONMENT"
@@ -128,62 +128,62 @@ def read_application(
         name: Default for the ``name`` key.
     """
     top = Section(table, file, path, report)
-    top.only(keys.APPLICATION)
-    name = _name(top, name)
-    runtime, version = _type(top)
+    top.check_keys(keys.APPLICATION)
+    name = _read_name(top, name)
+    runtime, version = _read_type(top)
     top.deployed = runtime != "nodejs"
     variables = top.section("variables")
-    variables.only(keys.VARIABLES)
+    variables.check_keys(keys.VARIABLES)
     runtime_section = top.section("runtime")
-    runtime_section.only(keys.RUNTIME)
+    runtime_section.check_keys(keys.RUNTIME)
     source = top.section("source")
-    source.only(keys.SOURCE)
-    if inside(source.text("root")) is None:
+    source.check_keys(keys.SOURCE)
+    if normalize_path(source.text("root")) is None:
         source.error("root", "must be a path inside the project")
     web = top.section("web")
-    web.only(keys.WEB)
+    web.check_keys(keys.WEB)
     application = Application(
         file=file,
         root=source.text("root", root),
         name=name,
         runtime=runtime,
         version=version,
-        flavor=_flavor(top, runtime),
-        dependencies=_dependencies(top.section("dependencies"), runtime),
-        extensions=_extensions(runtime_section),
+        flavor=_read_flavor(top, runtime),
+        dependencies=_read_dependencies(top.section("dependencies"), runtime),
+        extensions=_read_extensions(runtime_section),
         disabled_extensions=runtime_section.texts("disabled_extensions"),
-        relationships=_relationships(top.section("relationships")),
-        disk_mb=disk(top),
-        mounts=_mounts(top.section("mounts")),
-        hooks=_hooks(top.section("hooks")),
-        crons=_crons(top.section("crons")),
-        workers=_workers(top.section("workers")),
+        relationships=_read_relationships(top.section("relationships")),
+        disk_mb=read_disk(top),
+        mounts=_read_mounts(top.section("mounts")),
+        hooks=_read_hooks(top.section("hooks")),
+        crons=_read_crons(top.section("crons")),
+        workers=_read_workers(top.section("workers")),
         locations=read_locations(web.section("locations")),
-        environment=_environment(variables.section("env")),
-        ini=_ini(variables.section("php")),
-        timezone=_timezone(top),
+        environment=_read_environment(variables.section("env")),
+        ini=_read_ini(variables.section("php")),
+        timezone=_read_timezone(top),
     )
     _note_port(application, variables.section("env"))
     if top.deployed:
         _check_served_mounts(application, top)
     if application.timezone and not application.crons:
-        top.no_effect(["timezone"], "without `crons`; for PHP, set `date.timezone` in `variables.php`")
+        top.warn_no_effect(["timezone"], "without `crons`; for PHP, set `date.timezone` in `variables.php`")
     return application if name else None
 
 
-def _name(top: Section, key: str) -> str:
-    name = top.text("name", key)
+def _read_name(top: Section, default: str) -> str:
+    name = top.text("name", default)
     if not name:
         top.error("name", "`name` is missing; routes refer to the application by it")
     elif not re.fullmatch(r"[a-z0-9]+(?:[-_][a-z0-9]+)*", name):
         top.error("name", f"`{name}` is not a valid name: use lower-case letters and digits")
         return ""
-    elif len(name) > LONGEST_NAME:
-        top.error("name", f"must be at most {LONGEST_NAME} characters long")
+    elif len(name) > MAX_NAME_LENGTH:
+        top.error("name", f"must be at most {MAX_NAME_LENGTH} characters long")
     return name
 
 
-def _type(top: Section) -> tuple[str, str]:
+def _read_type(top: Section) -> tuple[str, str]:
     text = top.text("type")
     if not text:
         top.error("type", "`type` is missing; for example, write `type: php:8.2`")
@@ -194,11 +194,11 @@ def _type(top: Section) -> tuple[str, str]:
         hint = f"; did you mean `{parts['name']}:{parts['version']}`?" if parts is not None else ""
         top.error("type", f"`{text}` must have the form `<name>:<version>`{hint}")
         return "", ""
-    if match["name"] in UNSERVED_RUNTIMES:
+    if match["name"] in UNSUPPORTED_RUNTIMES:
         top.error("type", f"`{match['name']}` is not supported; the runtime must be {' or '.join(RUNTIMES)}")
     elif match["name"] not in RUNTIMES:
-        top.error("type", f"unknown runtime `{match['name']}`{near(match['name'], RUNTIMES)}")
-    elif match["name"] == "php" and older(match["version"], OLDEST_PHP):
+        top.error("type", f"unknown runtime `{match['name']}`{did_you_mean(match['name'], RUNTIMES)}")
+    elif match["name"] == "php" and is_older(match["version"], OLDEST_PHP):
         minimum = ".".join(str(part) for part in OLDEST_PHP)
         top.warning(
             "type", f"`{text}` has reached end of life; upgrade Magento to a version for PHP {minimum} or later"
@@ -208,18 +208,18 @@ def _type(top: Section) -> tuple[str, str]:
     return match["name"], match["version"]
 
 
-def _dependencies(section: Section, runtime: str) -> dict[str, Any]:
+def _read_dependencies(section: Section, runtime: str) -> dict[str, Any]:
     for pair in section:
         packages = section.section(pair.key)
         if pair.key not in RUNTIMES:
-            section.no_effect([pair.key], f"because builds install only {' and '.join(RUNTIMES)} packages")
+            section.warn_no_effect([pair.key], f"because builds install only {' and '.join(RUNTIMES)} packages")
             continue
         if pair.key == "php" and runtime == "nodejs" and list(packages):
             section.undeployable(
                 pair.key, "PHP is not available in the build of a Node.js application; remove this key"
             )
         if packages.has("require"):
-            packages.only(keys.PHP_DEPENDENCIES)
+            packages.check_keys(keys.PHP_DEPENDENCIES)
             packages = packages.section("require")
         for package in packages:
             if not isinstance(package.value, Leaf) or package.value.value is None:
@@ -227,28 +227,29 @@ def _dependencies(section: Section, runtime: str) -> dict[str, Any]:
     return {pair.key: as_written(pair.value) for pair in section if isinstance(pair.value, Table)}
 
 
-def _timezone(top: Section) -> str:
+def _read_timezone(top: Section) -> str:
     name = top.text("timezone")
     # Skip the check if the controller has no time zone database.
     if name and (known := zoneinfo.available_timezones()) and name not in known:
-        top.error("timezone", f"unknown time zone `{name}`{near(name, known)}")
+        top.error("timezone", f"unknown time zone `{name}`{did_you_mean(name, known)}")
     return name
 
 
-def _flavor(top: Section, runtime: str) -> str:
+def _read_flavor(top: Section, runtime: str) -> str:
     build = top.section("build")
-    build.only(keys.BUILD)
+    build.check_keys(keys.BUILD)
     flavor = build.text("flavor", "none")
     if flavor not in FLAVORS:
         build.error(
-            "flavor", f"`{flavor}` is not a valid flavor; use one of {', '.join(FLAVORS)}{near(flavor, FLAVORS)}"
+            "flavor",
+            f"`{flavor}` is not a valid flavor; use one of {', '.join(FLAVORS)}{did_you_mean(flavor, FLAVORS)}",
         )
     elif flavor == "composer" and runtime == "nodejs":
-        build.no_effect(["flavor"], "for a Node.js application; `default` runs `npm install`")
+        build.warn_no_effect(["flavor"], "for a Node.js application; `default` runs `npm install`")
     return flavor
 
 
-def _extensions(runtime: Section) -> tuple[str, ...]:
+def _read_extensions(runtime: Section) -> tuple[str, ...]:
     """Return the extension names. Each entry is a name, or a mapping with ``name`` and ``configuration``."""
     pair = runtime.table.get("extensions")
     if pair is None or not hasattr(pair.value, "items"):
@@ -258,19 +259,21 @@ def _extensions(runtime: Section) -> tuple[str, ...]:
         if isinstance(item, Leaf):
             names.append(as_text(item))
         elif isinstance(item, Table) and item.get("name") is not None:
-            Section(item, runtime.file, (*runtime.path, "extensions", str(number)), runtime.report).only(keys.EXTENSION)
-            names.append(str(plain(item)["name"]))
+            Section(item, runtime.file, (*runtime.path, "extensions", str(number)), runtime.report).check_keys(
+                keys.EXTENSION
+            )
+            names.append(str(to_plain(item)["name"]))
         else:
             runtime.error("extensions", "each extension must be a name or a mapping with `name`")
     return tuple(names)
 
 
-def _relationships(section: Section) -> tuple[Relationship, ...]:
+def _read_relationships(section: Section) -> tuple[Relationship, ...]:
     relationships = []
     for pair in section:
         if isinstance(pair.value, Table):
             entry = section.section(pair.key)
-            entry.only(keys.RELATIONSHIP)
+            entry.check_keys(keys.RELATIONSHIP)
             service, endpoint = entry.text("service", pair.key), entry.text("endpoint")
         else:
             # An empty value means the service with the same name as the relationship.
@@ -279,16 +282,16 @@ def _relationships(section: Section) -> tuple[Relationship, ...]:
     return tuple(relationships)
 
 
-def _mounts(section: Section) -> tuple[Mount, ...]:
+def _read_mounts(section: Section) -> tuple[Mount, ...]:
     mounts = []
     for pair in section.table:
         if pair.key.startswith(".") and not pair.key.startswith(".."):
             message = f"keys that start with a dot are ignored, so this directory is not writable; write `/{pair.key}`"
             section.warning(pair.key, message)
             continue
-        mount = _mount(section, pair.key)
+        mount = _read_mount(section, pair.key)
         if mount is not None:
-            section.single_line(pair.key, mount.path, mount.source_path)
+            section.check_single_line(pair.key, mount.path, mount.source_path)
             mounts.append(mount)
     _check_nested(section, mounts)
     return tuple(sorted(mounts, key=lambda mount: mount.path))
@@ -314,7 +317,9 @@ def _check_nested(section: Section, mounts: list[Mount]) -> None:
 
 def _check_served_mounts(application: Application, top: Section) -> None:
     """Reject a `$` in the path of a mount that nginx serves files from."""
-    roots = [inside(str(item["root"])) for item in application.locations.values() if item.get("root") is not None]
+    roots = [
+        normalize_path(str(item["root"])) for item in application.locations.values() if item.get("root") is not None
+    ]
     for mount in application.mounts:
         shared_parents = ((root, posixpath.commonpath((root, mount.path)) or ".") for root in roots if root)
         if "$" in mount.path + mount.source_path and any(
@@ -324,7 +329,7 @@ def _check_served_mounts(application: Application, top: Section) -> None:
             top.report.error(top.file, mount.line, top.name("mounts", mount.path), message)
 
 
-def _mount(section: Section, key: str) -> Mount | None:
+def _read_mount(section: Section, key: str) -> Mount | None:
     path = posixpath.normpath(key.strip("/") or ".")
     if path == "." or path.split("/")[0] == "..":
         section.error(key, "a mount must be inside the application")
@@ -340,39 +345,39 @@ def _mount(section: Section, key: str) -> Mount | None:
             section.error(key, "a mount must be `shared:files/<directory>` or a mapping with `source`")
             return None
         if source not in SOURCES:
-            section.error(key, _no_source(source))
+            section.error(key, _invalid_source_message(source))
             return None
-        source_path = inside(re.sub(r"^files(/|$)", "", subpath.strip("/")) or path)
+        source_path = normalize_path(re.sub(r"^files(/|$)", "", subpath.strip("/")) or path)
         if source_path is None:
             section.error(key, "must be a path inside the mount's source")
             return None
-        if (character := unseen(source_path)) is not None:
-            section.error(key, f"the path contains {called(character)}; remove it")
+        if (character := find_invisible(source_path)) is not None:
+            section.error(key, f"the path contains {describe_character(character)}; remove it")
             return None
         return Mount(path, source, source_path, line)
     mount = section.section(key)
-    mount.only(keys.MOUNT)
+    mount.check_keys(keys.MOUNT)
     source = mount.text("source")
     if source not in SOURCES:
-        mount.error("source", _no_source(source))
+        mount.error("source", _invalid_source_message(source))
         return None
     if source == "service" and not mount.has("service"):
         mount.error("source", "`source: service` requires a service id in the key `service`")
     if mount.has("service"):
         mount.warning("service", "has no effect: `source: service` uses the shared volume")
-    source_path = inside(mount.text("source_path", path))
+    source_path = normalize_path(mount.text("source_path", path))
     if source_path is None:
         mount.error("source_path", "must be a path inside the mount's source")
         return None
     return Mount(path, source, source_path, line)
 
 
-def _no_source(source: str) -> str:
-    return f"`{source}` is not a valid source; use one of {', '.join(SOURCES)}{near(source, SOURCES)}"
+def _invalid_source_message(source: str) -> str:
+    return f"`{source}` is not a valid source; use one of {', '.join(SOURCES)}{did_you_mean(source, SOURCES)}"
 
 
-def _hooks(section: Section) -> dict[str, str]:
-    section.only(keys.HOOKS)
+def _read_hooks(section: Section) -> dict[str, str]:
+    section.check_keys(keys.HOOKS)
     hooks = {}
     for name in keys.names(keys.HOOKS):
         script = section.command(name)
@@ -385,60 +390,62 @@ def _hooks(section: Section) -> dict[str, str]:
     return hooks
 
 
-def _crons(section: Section) -> tuple[Cron, ...]:
+def _read_crons(section: Section) -> tuple[Cron, ...]:
     crons = []
     for pair in section:
         entry = section.section(pair.key)
-        entry.only(keys.CRON)
+        entry.check_keys(keys.CRON)
         _check_job_name(section, pair.key)
         spec = entry.text("spec")
         commands = entry.section("commands")
-        commands.only(keys.CRON_COMMANDS)
+        commands.check_keys(keys.CRON_COMMANDS)
         command = entry.command("cmd") or commands.command("start")
         if entry.text("cmd"):
-            commands.no_effect(["start"], "when `cmd` is set; remove one of them")
+            commands.warn_no_effect(["start"], "when `cmd` is set; remove one of them")
         if not spec:
             section.error(pair.key, "`spec` is missing; for example, write `spec: '*/5 * * * *'`")
-        elif (problem := cron.problem(spec)) is not None:
+        elif (problem := cron.find_error(spec)) is not None:
             entry.error("spec", problem)
-        elif (warning := cron.warning(spec)) is not None:
+        elif (warning := cron.find_warning(spec)) is not None:
             entry.warning("spec", warning)
         if not command:
             section.error(pair.key, "`cmd` (or `commands.start`) is missing")
-        timeout = _seconds(entry, "timeout", LONGEST_CRON_SECONDS)
-        if timeout > LONGEST_CRON_SECONDS:
-            entry.error("timeout", f"must be at most {LONGEST_CRON_SECONDS} seconds, not {timeout}")
-        crons.append(Cron(pair.key, spec, command, _seconds(entry, "shutdown_timeout", CRON_SHUTDOWN_SECONDS), timeout))
+        timeout = _read_seconds(entry, "timeout", MAX_CRON_SECONDS)
+        if timeout > MAX_CRON_SECONDS:
+            entry.error("timeout", f"must be at most {MAX_CRON_SECONDS} seconds, not {timeout}")
+        crons.append(
+            Cron(pair.key, spec, command, _read_seconds(entry, "shutdown_timeout", CRON_SHUTDOWN_SECONDS), timeout)
+        )
     return tuple(crons)
 
 
-def _seconds(section: Section, key: str, default: int) -> int:
+def _read_seconds(section: Section, key: str, default: int) -> int:
     seconds = section.number(key)
     if seconds is not None and seconds < 1:
-        section.no_effect([key], f"below 1; the default of {default} seconds applies")
+        section.warn_no_effect([key], f"below 1; the default of {default} seconds applies")
     return seconds if seconds is not None and seconds > 0 else default
 
 
 def _check_job_name(section: Section, name: str) -> None:
-    if not re.fullmatch(rf"[A-Za-z0-9_-]{{1,{LONGEST_NAME}}}", name):
-        section.undeployable(name, f"is not a valid name; use at most {LONGEST_NAME} letters, digits, `_` and `-`")
+    if not re.fullmatch(rf"[A-Za-z0-9_-]{{1,{MAX_NAME_LENGTH}}}", name):
+        section.undeployable(name, f"is not a valid name; use at most {MAX_NAME_LENGTH} letters, digits, `_` and `-`")
 
 
-def _workers(section: Section) -> dict[str, str]:
+def _read_workers(section: Section) -> dict[str, str]:
     workers = {}
     for pair in section:
         worker = section.section(pair.key)
-        worker.only(keys.WORKER)
+        worker.check_keys(keys.WORKER)
         _check_job_name(section, pair.key)
         commands = worker.section("commands")
-        commands.only(keys.WORKER_COMMANDS)
+        commands.check_keys(keys.WORKER_COMMANDS)
         workers[pair.key] = commands.command("start")
         if not workers[pair.key]:
             section.error(pair.key, "`commands.start` is missing: a worker needs a command that runs continuously")
     return workers
 
 
-def _variables(section: Section) -> dict[str, str]:
+def _read_variables(section: Section) -> dict[str, str]:
     for pair in section:
         if isinstance(pair.value, Leaf) and pair.value.changes:
             message = f"other YAML parsers read `{pair.value.written}` as the number {pair.value.value}; quote it"
@@ -446,33 +453,33 @@ def _variables(section: Section) -> dict[str, str]:
     return {pair.key: section.text(pair.key) for pair in section}
 
 
-def _environment(section: Section) -> dict[str, str]:
-    variables = _variables(section)
+def _read_environment(section: Section) -> dict[str, str]:
+    variables = _read_variables(section)
     for name, value in variables.items():
         if not re.fullmatch(r"[A-Za-z_]\w*", name, re.ASCII):
             section.undeployable(
                 name, "is not a valid variable name; use letters, digits and `_`, and do not start with a digit"
             )
         elif RESERVED_VARIABLE.fullmatch(name):
-            section.no_effect([name], "outside the build: Trivet sets this variable")
+            section.warn_no_effect([name], "outside the build: Trivet sets this variable")
         elif "\0" in value:
             section.undeployable(name, "must not contain a null byte; remove it")
-        elif len(f"{name}={value}\0".encode()) > LARGEST_VARIABLE_BYTES:
-            section.undeployable(name, f"is larger than {LARGEST_VARIABLE_BYTES} bytes; put the value in a file")
+        elif len(f"{name}={value}\0".encode()) > MAX_VARIABLE_BYTES:
+            section.undeployable(name, f"is larger than {MAX_VARIABLE_BYTES} bytes; put the value in a file")
     return variables
 
 
-def _ini(section: Section) -> dict[str, str]:
-    settings = _variables(section)
+def _read_ini(section: Section) -> dict[str, str]:
+    settings = _read_variables(section)
     for name, value in settings.items():
         if not re.fullmatch(r"[A-Za-z_][\w.-]*", name):
             section.undeployable(name, "is not a valid PHP setting name; use letters, digits, `_`, `.` and `-`")
-        section.single_line(name, value)
+        section.check_single_line(name, value)
         if "${" in value:
             section.undeployable(name, "must not contain `${`; put this setting into php.ini")
         if name == "variables_order" and value != "EGPCS":
-            section.no_effect([name], "for Magento, which always runs with `EGPCS`")
-        if message := misread_by_php(value):
+            section.warn_no_effect([name], "for Magento, which always runs with `EGPCS`")
+        if message := php_size_warning(value):
             section.warning(name, message)
     return settings
 

@@ -15,24 +15,24 @@ from trivet.release.project.applications import read_applications
 from trivet.release.project.cleaning import FILE as CLEANING_FILE
 from trivet.release.project.cleaning import Rules, read_cleaning
 from trivet.release.project.consistency import check_consistency
-from trivet.release.project.files import PREFIXES, check_php_ini, php_ini, prefix_of, table_of, was_read
-from trivet.release.project.findings import ProjectFinding, Report, near
+from trivet.release.project.files import PREFIXES, check_php_ini, config_prefix, load_table, php_ini_path, was_read
+from trivet.release.project.findings import ProjectFinding, Report, did_you_mean
 from trivet.release.project.reader import Table, read
-from trivet.release.project.routes import Route, read_routes, resolved
+from trivet.release.project.routes import Route, read_routes, resolve_routes
 from trivet.release.project.section import Section
 from trivet.release.project.services import VARNISH, Service, read_services
 from trivet.release.project.shop import recipe
 from trivet.release.project.shop.detect import plain_recipe
 from trivet.release.project.shop.files import Files
 from trivet.release.project.shop.packages import Packages, read_packages
-from trivet.release.project.shop.repository import check_repository, completed, uses_recipe
+from trivet.release.project.shop.repository import check_repository, complete_application, uses_recipe
 from trivet.release.project.shop.requirements import Requirements
-from trivet.release.project.shop.stores import hosts_of
+from trivet.release.project.shop.stores import resolve_store_hosts
 from trivet.release.project.solr import Core, read_cores
 from trivet.release.project.stages import check_stages
 from trivet.release.project.target import Target
 from trivet.release.project.trivet_yaml import FILE as OWN_FILE
-from trivet.release.project.trivet_yaml import Own, read_own
+from trivet.release.project.trivet_yaml import TrivetSettings, read_trivet_yaml
 
 CLUSTER_FILES = ("services", "routes")
 
@@ -57,7 +57,7 @@ class Project:
     applications: tuple[Application, ...]
     services: tuple[Service, ...]
     routes: tuple[Route, ...]
-    owns: dict[str, Own] = field(default_factory=dict)
+    owns: dict[str, TrivetSettings] = field(default_factory=dict)
     cores: dict[str, dict[str, Core]] = field(default_factory=dict)
     packages: dict[str, Packages] = field(default_factory=dict)
     generated: dict[str, str] = field(default_factory=dict)
@@ -68,9 +68,9 @@ class Project:
         php = (item for item in self.applications if item.name in self.packages)
         return {item.name: Requirements.of(item, self.packages[item.name]) for item in php}
 
-    def own(self, application_name: str) -> Own:
+    def own(self, application_name: str) -> TrivetSettings:
         """Return an application's settings from ``.trivet.yaml``, with defaults applied."""
-        return self.owns.get(application_name, Own())
+        return self.owns.get(application_name, TrivetSettings())
 
     @property
     def ok(self) -> bool:
@@ -105,26 +105,27 @@ def check(
     if not directory.is_dir():
         raise InputError(f"{directory} is not a directory", "specify the root directory of the repository")
     report, target = Report(), target or Target()
-    settings_table = table_of(directory, OWN_FILE, report)
-    applications, generated = _applications(directory, settings_table, target, report)
-    prefix = PREFIXES[0] if generated else prefix_of(directory)
+    settings_table = load_table(directory, OWN_FILE, report)
+    applications, generated = _load_applications(directory, settings_table, target, report)
+    prefix = PREFIXES[0] if generated else config_prefix(directory)
     services_file, routes_file = (f"{prefix}/{name}.yaml" for name in CLUSTER_FILES)
-    services_table = _table(directory, services_file, generated, report)
+    services_table = _load_table(directory, services_file, generated, report)
     services = read_services(services_table, services_file, report)
-    routes_table = _table(directory, routes_file, generated, report)
+    routes_table = _load_table(directory, routes_file, generated, report)
     routes = (
         read_routes(routes_table, routes_file, applications, report, services) if was_read(routes_file, report) else []
     )
-    check_stages(table_of(directory, ".magento.env.yaml", report), ".magento.env.yaml", report)
-    settings = read_own(settings_table, [item.name for item in applications], report)
-    read_cleaning(table_of(directory, CLEANING_FILE, report), report)
+    check_stages(load_table(directory, ".magento.env.yaml", report), ".magento.env.yaml", report)
+    settings = read_trivet_yaml(settings_table, [item.name for item in applications], report)
+    read_cleaning(load_table(directory, CLEANING_FILE, report), report)
     for application in applications:
-        check_php_ini(directory, php_ini(application.root), report)
+        check_php_ini(directory, php_ini_path(application.root), report)
     # An invalid service is already reported; do not also report the relationships that refer to it.
     invalid_services = {pair.key for pair in services_table or ()} - {service.id for service in services}
     if was_read(services_file, report):
         applications = [
-            _resolved(item, applications, services, invalid_services, services_file, report) for item in applications
+            _resolve_relationships(item, applications, services, invalid_services, services_file, report)
+            for item in applications
         ]
     related = {item.service for application in applications for item in application.relationships}
     cores = {
@@ -147,12 +148,12 @@ def check(
             continue
         files = Files(directory, application.root, report)
         required = read_packages(files) if application.runtime == "php" else Packages()
-        applications[index] = completed(application, files, required, settings[application.name], report)
+        applications[index] = complete_application(application, files, required, settings[application.name], report)
         if application.runtime == "php":
             packages[application.name] = required
             if not target.is_built:
                 check_repository(applications[index], files, required, report)
-    routes = resolved(routes, domains, environment)
+    routes = resolve_routes(routes, domains, environment)
     _check_stores(settings, routes, report)
     return Project(
         errors=tuple(sorted(set(report.errors))),
@@ -168,22 +169,22 @@ def check(
     )
 
 
-def _applications(
-    directory: Path, own_table: Table | None, target: Target, report: Report
+def _load_applications(
+    directory: Path, settings_table: Table | None, target: Target, report: Report
 ) -> tuple[list[Application], dict[str, str]]:
     """Return the applications and generated files. A plain Magento repository gets the built-in recipe."""
     error_count = len(report.errors)
     applications = read_applications(directory, report)
     if applications or len(report.errors) > error_count:
         return applications, {}
-    stores = read_own(own_table, [recipe.NAME], Report())[recipe.NAME].stores
+    stores = read_trivet_yaml(settings_table, [recipe.NAME], Report())[recipe.NAME].stores
     generated = plain_recipe(read_packages(Files(directory, "", report)), target, stores)
-    table = _table(directory, recipe.APPLICATION_FILE, generated, report)
+    table = _load_table(directory, recipe.APPLICATION_FILE, generated, report)
     if table is not None and (application := read_application(table, recipe.APPLICATION_FILE, "/", report)):
         return [application], generated
     if was_read(recipe.APPLICATION_FILE, report):
         message = (
-            f"no application found: this file and {prefix_of(directory)}/applications.yaml are missing, and"
+            f"no application found: this file and {config_prefix(directory)}/applications.yaml are missing, and"
             " composer.json does not require a Magento or Mage-OS edition. Specify the root directory of a shop, or see"
             " docs/how-to/other-application.md"
         )
@@ -191,11 +192,11 @@ def _applications(
     return [], {}
 
 
-def _table(directory: Path, name: str, generated: dict[str, str], report: Report) -> Table | None:
+def _load_table(directory: Path, name: str, generated: dict[str, str], report: Report) -> Table | None:
     """Read a file from the repository, falling back to the built-in recipe's version."""
     if name in generated and not (directory / name).is_file():
         return read(generated[name].encode(), name, report)
-    return table_of(directory, name, report)
+    return load_table(directory, name, report)
 
 
 def _without_rabbitmq(
@@ -218,10 +219,10 @@ def _without_rabbitmq(
     )
 
 
-def _check_stores(owns: dict[str, Own], routes: Sequence[Route], report: Report) -> None:
-    for name, settings in owns.items():
+def _check_stores(settings_by_application: dict[str, TrivetSettings], routes: Sequence[Route], report: Report) -> None:
+    for name, settings in settings_by_application.items():
         for host in settings.stores:
-            if not hosts_of(host, [route for route in routes if route.upstream == name]):
+            if not resolve_store_hosts(host, [route for route in routes if route.upstream == name]):
                 message = f"no route maps this host to {name}; add `http://{host}/` to the routes"
                 report.warning(OWN_FILE, 0, f"applications.{name}.stores.{host}", message)
 
@@ -233,17 +234,17 @@ def cleaning_rules(directory: Path) -> Rules | None:
         InputError: The rules file is invalid; the message lists every error.
     """
     report = Report()
-    rules = read_cleaning(table_of(directory, CLEANING_FILE, report), report)
+    rules = read_cleaning(load_table(directory, CLEANING_FILE, report), report)
     if report.errors:
         raise InputError("\n".join(finding.text for finding in sorted(report.errors)))
     return rules
 
 
-def _resolved(
+def _resolve_relationships(
     application: Application,
     applications: Sequence[Application],
     services: Sequence[Service],
-    told: set[str],
+    invalid_services: set[str],
     services_file: str,
     report: Report,
 ) -> Application:
@@ -254,31 +255,39 @@ def _resolved(
         if item.service in others:
             relationships.append(replace(item, endpoint=item.endpoint or "http"))
         elif (service := next((candidate for candidate in services if candidate.id == item.service), None)) is not None:
-            relationships.append(_to_service(application, item, service, report))
-        elif item.service not in told:
-            message = f"service `{item.service}` is not defined in {services_file}{_alternatives(item, services)}"
+            relationships.append(_resolve_endpoint(application, item, service, report))
+        elif item.service not in invalid_services:
+            message = f"service `{item.service}` is not defined in {services_file}{_suggest_services(item, services)}"
             report.error(application.file, item.line, f"relationships.{item.name}", message)
     return replace(application, relationships=tuple(relationships))
 
 
-def _to_service(application: Application, item: Relationship, service: Service, report: Report) -> Relationship:
-    key = f"relationships.{item.name}"
+def _resolve_endpoint(
+    application: Application, relationship: Relationship, service: Service, report: Report
+) -> Relationship:
+    key = f"relationships.{relationship.name}"
     if not service.served:
-        report.error(application.file, item.line, key, f"service `{service.id}` ({service.label}) is not supported")
-    elif item.endpoint and item.endpoint not in service.endpoints:
+        report.error(
+            application.file, relationship.line, key, f"service `{service.id}` ({service.label}) is not supported"
+        )
+    elif relationship.endpoint and relationship.endpoint not in service.endpoints:
         names = " and ".join(f"`{name}`" for name in service.endpoints)
         phrase = "its endpoints are" if len(service.endpoints) > 1 else "its endpoint is"
-        message = f"service `{service.id}` ({service.label}) has no endpoint `{item.endpoint}`"
-        report.error(application.file, item.line, key, f"{message}; {phrase} {names}")
-    return replace(item, endpoint=item.endpoint or service.endpoints[0])
+        message = f"service `{service.id}` ({service.label}) has no endpoint `{relationship.endpoint}`"
+        report.error(application.file, relationship.line, key, f"{message}; {phrase} {names}")
+    return replace(relationship, endpoint=relationship.endpoint or service.endpoints[0])
 
 
-def _alternatives(item: Relationship, services: Sequence[Service]) -> str:
+def _suggest_services(relationship: Relationship, services: Sequence[Service]) -> str:
     """Return a hint that names a similar service id, or else the services of the same kind."""
-    if hint := near(item.service, [service.id for service in services]):
+    if hint := did_you_mean(relationship.service, [service.id for service in services]):
         return hint
     search = ("opensearch", "elasticsearch")
-    kinds = search if item.service in search or item.name in search else (item.service, item.endpoint, item.name)
+    kinds = (
+        search
+        if relationship.service in search or relationship.name in search
+        else (relationship.service, relationship.endpoint, relationship.name)
+    )
     same_kind = [service for service in services if service.type in kinds or set(service.endpoints) & set(kinds)]
     listing = ", ".join(f"`{service.id}` ({service.label})" for service in same_kind)
     return f"; services of that kind: {listing}" if listing else ""

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from pathlib import Path
 
-from trivet.release.project.findings import Report, near
+from trivet.release.project.findings import Report, did_you_mean
 from trivet.release.project.keys import CLEANING, CLEANING_MEDIA, CLEANING_TABLE, CLEANING_TARGET
 from trivet.release.project.reader import Leaf, Table, read
 from trivet.release.project.section import Section, as_text
@@ -53,7 +53,7 @@ METHODS: Mapping[Method, str] = {
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class RuleLocation:
     """Where a rule is defined.
 
     Attributes:
@@ -76,10 +76,10 @@ class TableRule:
         columns: Method and rule location by column name.
     """
 
-    place: Place
+    place: RuleLocation
     truncate: bool = False
     keep: str = ""
-    columns: Mapping[str, tuple[Method, Place]] = field(default_factory=dict)
+    columns: Mapping[str, tuple[Method, RuleLocation]] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,7 +97,7 @@ class Rules:
 
     tables: Mapping[str, TableRule] = field(default_factory=dict)
     addresses: tuple[str, ...] = ()
-    kept: Mapping[str, tuple[str, Place]] = field(default_factory=dict)
+    kept: Mapping[str, tuple[str, RuleLocation]] = field(default_factory=dict)
     settings: Mapping[str, str] = field(default_factory=dict)
     after: tuple[str, ...] = ()
     mounts: tuple[str, ...] = ()
@@ -128,12 +128,12 @@ def read_cleaning(table: Table | None, report: Report) -> Rules | None:
     if table is None:
         return None
     top = Section(table, FILE, (), report)
-    rules = _rules(top, optional=False)
+    rules = _read_rules(top, optional=False)
     name = top.text("like")
     if not name:
         return rules
     if name not in PRESETS:
-        top.error("like", f"unknown preset `{name}`{near(name, PRESETS) or '; the only preset is magento'}")
+        top.error("like", f"unknown preset `{name}`{did_you_mean(name, PRESETS) or '; the only preset is magento'}")
         return rules
     return rules.over(preset(name))
 
@@ -144,24 +144,24 @@ def preset(name: str) -> Rules:
     report = Report()
     table = read(path.read_bytes(), path.name, report)
     assert table is not None and not report.errors, report.errors
-    rules = _rules(Section(table, path.name, (), report), optional=True)
+    rules = _read_rules(Section(table, path.name, (), report), optional=True)
     assert not report.errors and not report.warnings, (report.errors, report.warnings)
     return rules
 
 
-def _rules(top: Section, *, optional: bool) -> Rules:
+def _read_rules(top: Section, *, optional: bool) -> Rules:
     # Unknown keys are errors: a typo would leave personal data unsanitized, and `trivet sync` shows no warnings.
-    top.only(CLEANING, strict=True)
+    top.check_keys(CLEANING, strict=True)
     tables = top.section("tables")
     target = top.section("target")
-    target.only(CLEANING_TARGET, strict=True)
+    target.check_keys(CLEANING_TARGET, strict=True)
     kept, settings = target.section("keep"), target.section("settings")
     media = top.section("media")
-    media.only(CLEANING_MEDIA, strict=True)
+    media.check_keys(CLEANING_MEDIA, strict=True)
     return Rules(
-        tables={pair.key: _table(tables, pair.key, optional=optional) for pair in tables},
-        addresses=_addresses(top),
-        kept={pair.key: (kept.text(pair.key), _place(kept, pair.key, optional=optional)) for pair in kept},
+        tables={pair.key: _read_table_rule(tables, pair.key, optional=optional) for pair in tables},
+        addresses=_read_addresses(top),
+        kept={pair.key: (kept.text(pair.key), _rule_location(kept, pair.key, optional=optional)) for pair in kept},
         settings={pair.key: settings.text(pair.key) for pair in settings},
         after=target.texts("after"),
         mounts=media.texts("mounts"),
@@ -169,7 +169,7 @@ def _rules(top: Section, *, optional: bool) -> Rules:
     )
 
 
-def _addresses(top: Section) -> tuple[str, ...]:
+def _read_addresses(top: Section) -> tuple[str, ...]:
     addresses = tuple(address.strip() for address in top.texts("addresses"))
     for address in addresses:
         if not _ADDRESS.fullmatch(address):
@@ -181,8 +181,8 @@ def _addresses(top: Section) -> tuple[str, ...]:
     return addresses
 
 
-def _table(tables: Section, name: str, *, optional: bool) -> TableRule:
-    place = _place(tables, name, optional=optional)
+def _read_table_rule(tables: Section, name: str, *, optional: bool) -> TableRule:
+    place = _rule_location(tables, name, optional=optional)
     pair = tables.table.get(name)
     if pair is not None and isinstance(pair.value, Leaf):
         value = as_text(pair.value)
@@ -190,25 +190,28 @@ def _table(tables: Section, name: str, *, optional: bool) -> TableRule:
             tables.error(name, f"must be `{TRUNCATE}` or a mapping with `columns` or `keep`, not `{value}`")
         return TableRule(place, truncate=True)
     section = tables.section(name)
-    section.only(CLEANING_TABLE, strict=True)
+    section.check_keys(CLEANING_TABLE, strict=True)
     columns = section.section("columns")
     return TableRule(
         place,
         keep=section.text("keep"),
         columns={
-            pair.key: (_method(columns, pair.key), _place(columns, pair.key, optional=optional)) for pair in columns
+            pair.key: (_read_method(columns, pair.key), _rule_location(columns, pair.key, optional=optional))
+            for pair in columns
         },
     )
 
 
-def _method(columns: Section, name: str) -> Method:
+def _read_method(columns: Section, name: str) -> Method:
     # An unquoted `null` is parsed as an empty value and means the method `null`.
     value = columns.text(name) or Method.NULL
     if value in list(Method):
         return Method(value)
-    columns.error(name, f"`{value}` is not a valid method{near(value, list(Method))}; use one of {', '.join(Method)}")
+    columns.error(
+        name, f"`{value}` is not a valid method{did_you_mean(value, list(Method))}; use one of {', '.join(Method)}"
+    )
     return Method.NULL
 
 
-def _place(section: Section, key: str, *, optional: bool) -> Place:
-    return Place(section.file, section.line(key), section.name(key), optional)
+def _rule_location(section: Section, key: str, *, optional: bool) -> RuleLocation:
+    return RuleLocation(section.file, section.line(key), section.name(key), optional)

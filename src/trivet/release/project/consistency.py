@@ -6,12 +6,12 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 
-from trivet.release.project.application import LONGEST_NAME, Application
+from trivet.release.project.application import MAX_NAME_LENGTH, Application
 from trivet.release.project.findings import Report
-from trivet.release.project.locations import inside
+from trivet.release.project.locations import normalize_path
 from trivet.release.project.services import DATABASES, DEFAULT_SCHEMA, Service
 
-LONGEST_DATABASE_NAME = 64
+MAX_DATABASE_NAME_LENGTH = 64
 
 
 def check_consistency(
@@ -31,14 +31,14 @@ def check_consistency(
     for application in applications:
         if application.runtime != "php":
             continue
-        if not (directory / (inside(application.root) or ".")).is_dir():
+        if not (directory / (normalize_path(application.root) or ".")).is_dir():
             # Not an error: the project files stored with a release for rollbacks may not include this directory.
             message = f"directory `{application.root}` does not exist, so a build would fail; commit it"
             report.warning(application.file, 0, "source.root", message)
         _check_relationships(application, services, report)
         for cron in application.crons if len(applications) > 1 else ():
-            if len(f"{application.name}-{cron.name}") > LONGEST_NAME:
-                limit = f"the cron and application names together must be at most {LONGEST_NAME - 1} characters"
+            if len(f"{application.name}-{cron.name}") > MAX_NAME_LENGTH:
+                limit = f"the cron and application names together must be at most {MAX_NAME_LENGTH - 1} characters"
                 message = f"unless `{application.name}` is the main application, {limit}; shorten it"
                 report.warning(application.file, 0, f"crons.{cron.name}", message)
     owners: dict[str, str] = {}
@@ -63,6 +63,6 @@ def _check_relationships(application: Application, services: Sequence[Service], 
         prefix = [application.name, *([] if service.id in (*DATABASES, "database") else [service.id])]
         for schema in schemas or [DEFAULT_SCHEMA]:
             name = "_".join([*prefix, *([] if schema == DEFAULT_SCHEMA else [schema])])
-            if len(name) > LONGEST_DATABASE_NAME:
-                message = f"the database name `{name}` is longer than {LONGEST_DATABASE_NAME} characters"
+            if len(name) > MAX_DATABASE_NAME_LENGTH:
+                message = f"the database name `{name}` is longer than {MAX_DATABASE_NAME_LENGTH} characters"
                 report.error(application.file, item.line, key, f"{message}; shorten one of its parts")

@@ -6,14 +6,14 @@ from __future__ import annotations
 from pathlib import Path
 
 from trivet.release.project.findings import Report
-from trivet.release.project.reader import Table, Value, mapping, read_any
-from trivet.release.project.sizes import misread_by_php
-from trivet.user_input import NoTextError, decoded
+from trivet.release.project.reader import Table, Value, read_any, require_mapping
+from trivet.release.project.sizes import php_size_warning
+from trivet.user_input import NotUtf8Error, decode_utf8
 
 PREFIXES = (".magento", ".platform")
 
 
-def prefix_of(directory: Path) -> str:
+def config_prefix(directory: Path) -> str:
     """Return ``.magento`` or ``.platform``, whichever the project uses."""
     used = (
         prefix for prefix in PREFIXES if (directory / prefix).is_dir() or (directory / f"{prefix}.app.yaml").is_file()
@@ -21,7 +21,7 @@ def prefix_of(directory: Path) -> str:
     return next(used, PREFIXES[0])
 
 
-def value_of(directory: Path, name: str, report: Report) -> Value | None:
+def load_value(directory: Path, name: str, report: Report) -> Value | None:
     """Load a YAML file; return None if it is missing or unreadable. Read errors are added to ``report``."""
     path = directory / name
     try:
@@ -35,9 +35,9 @@ def value_of(directory: Path, name: str, report: Report) -> Value | None:
     return None
 
 
-def table_of(directory: Path, name: str, report: Report) -> Table | None:
+def load_table(directory: Path, name: str, report: Report) -> Table | None:
     """Load a YAML file that contains a mapping; return None if it is missing, empty or unreadable."""
-    return mapping(value_of(directory, name, report), name, report)
+    return require_mapping(load_value(directory, name, report), name, report)
 
 
 def was_read(name: str, report: Report) -> bool:
@@ -45,7 +45,7 @@ def was_read(name: str, report: Report) -> bool:
     return not any(finding.file == name and not finding.key for finding in report.errors)
 
 
-def php_ini(root: str) -> str:
+def php_ini_path(root: str) -> str:
     """Return the path of php.ini for the application at ``root``."""
     return f"{root.strip('/')}/php.ini".lstrip("/")
 
@@ -54,13 +54,13 @@ def check_php_ini(directory: Path, name: str, report: Report) -> None:
     """Report a php.ini that is not UTF-8 text or has sizes that PHP misreads."""
     path = directory / name
     try:
-        text = decoded(path.read_bytes()) if path.is_file() else ""
-    except NoTextError as error:
+        text = decode_utf8(path.read_bytes()) if path.is_file() else ""
+    except NotUtf8Error as error:
         report.error(name, error.line, "", error.what)
     except OSError as error:
         report.error(name, 0, "", f"cannot be read: {error.strerror}")
     else:
         for number, line in enumerate(text.split("\n"), 1):
             key, _, value = line.partition(";")[0].partition("=")
-            if message := misread_by_php(value.strip().strip("\"'")):
+            if message := php_size_warning(value.strip().strip("\"'")):
                 report.warning(name, number, key.strip(), message)

@@ -6,7 +6,7 @@ from __future__ import annotations
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
-from trivet.user_input import near as near
+from trivet.user_input import did_you_mean as did_you_mean
 
 
 @dataclass(frozen=True, order=True)

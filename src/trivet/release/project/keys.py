@@ -158,7 +158,7 @@ WEB = (
     Key("document_root", "deprecated form of a location's `root`", Use.IGNORED),
     Key("passthru", "deprecated form of a location's `passthru`", Use.IGNORED),
 )
-ANSWERS = (
+LOCATION_SETTINGS = (
     Key("passthru", "fallback for a missing or denied file", refused="a capture group that the rule does not define"),
     Key("index", "index files for a directory", refused="a `$`, a control character"),
     Key("expires", "cache lifetime of static files; -1 for no header", refused="an invalid duration"),
@@ -173,7 +173,7 @@ REQUEST_BUFFERING = (
 )
 LOCATION = (
     Key("root", "directory that the location's prefix maps to", refused="a path outside the application"),
-    *ANSWERS,
+    *LOCATION_SETTINGS,
     Key("rules", "overrides of these keys by regular expression (PCRE) on the whole path; the first match applies"),
 )
 SOURCE = (
@@ -270,8 +270,8 @@ SYSTEM_VARIABLES = tuple(
     for name in ("ENV_RELATIONSHIPS", "ENV_ROUTES", "ENV_VARIABLES", "ENV_APPLICATION", "ENV_ENVIRONMENT")
 )
 
-OWN = (Key("applications", "settings by application name", refused="an unknown application"),)
-OWN_APPLICATION = (
+TRIVET_YAML = (Key("applications", "settings by application name", refused="an unknown application"),)
+TRIVET_APPLICATION = (
     Key("health_page", "path that must return 200; default: `/health_check.php`", refused="no leading slash"),
     Key("warm_up", 'pages to request before a release gets traffic; default: `["/"]`', refused="no leading slash"),
     Key("hold", "hold requests in a deploy: `auto` (default), `always`, `never`, or a command (exit 0: no, 2: yes)"),
@@ -345,7 +345,7 @@ FILES: dict[str, tuple[Group, ...]] = {
         Group("system", SYSTEM),
         Group("system.variables", SYSTEM_VARIABLES),
     ),
-    ".trivet.yaml": (Group("", OWN), Group("applications.*", OWN_APPLICATION)),
+    ".trivet.yaml": (Group("", TRIVET_YAML), Group("applications.*", TRIVET_APPLICATION)),
     ".trivet/cleaning.yaml": (
         Group("", CLEANING),
         Group("tables.*", CLEANING_TABLE),

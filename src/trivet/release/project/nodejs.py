@@ -114,23 +114,23 @@ def select(requirement: str, release: debian.Release) -> Selection:
     """
     packaged = DEBIAN_VERSIONS[release.nodejs]
     candidates: list[tuple[str, Archive | None]] = [(packaged, None), *((item.version, item) for item in ARCHIVES)]
-    intervals = _intervals(_without_alias(requirement.strip().lower()))
+    intervals = _parse_range(_expand_alias(requirement.strip().lower()))
     for version, archive in candidates:
-        if any(low <= _numbers(version) < high for low, high in intervals or ()):
+        if any(low <= _parse_version(version) < high for low, high in intervals or ()):
             return Selection(version, archive)
     for version, archive in candidates:
-        major = _numbers(version)[0]
+        major = _parse_version(version)[0]
         if any(max(low, (major, 0, 0)) < min(high, (major + 1, 0, 0)) for low, high in intervals or ()):
             warning = f"Node.js `{requirement}` is not available, so the build uses {version}; write `{major}`"
             return Selection(version, archive, warning)
     reason = "is not an npm range or a known alias" if intervals is None else "is not available"
-    majors = ", ".join(str(_numbers(item.version)[0]) for item in ARCHIVES)
+    majors = ", ".join(str(_parse_version(item.version)[0]) for item in ARCHIVES)
     return Selection(packaged, None, f"Node.js `{requirement}` {reason}; write one of {majors}", supported=False)
 
 
-def _without_alias(requirement: str) -> str:
+def _expand_alias(requirement: str) -> str:
     """Expand an nvm alias to a version range; return other text unchanged."""
-    majors = [str(_numbers(item.version)[0]) for item in ARCHIVES]
+    majors = [str(_parse_version(item.version)[0]) for item in ARCHIVES]
     aliases = {
         "system": "*",
         **dict.fromkeys(_NEWEST, majors[-1]),
@@ -140,7 +140,7 @@ def _without_alias(requirement: str) -> str:
     return aliases.get(requirement, requirement)
 
 
-def _intervals(text: str) -> list[Interval] | None:
+def _parse_range(text: str) -> list[Interval] | None:
     """Parse a range into one interval per ``||`` alternative; return None if it is invalid."""
     intervals = []
     for alternative in text.split("||"):
@@ -165,21 +165,21 @@ def _interval(comparator: re.Match[str]) -> Interval:
         if part is None or not part.isdecimal():
             break
         numbers.append(int(part))
-    first, after = (*numbers, 0, 0, 0)[:3], _after(numbers)
+    first, after = (*numbers, 0, 0, 0)[:3], _next_version(numbers)
     return {
         "<": (_LOWEST, first),
         "<=": (_LOWEST, after),
         ">": (after, _HIGHEST),
         ">=": (first, _HIGHEST),
-        "^": (first, _after(numbers[:1])),
-        **dict.fromkeys(("~", "~>"), (first, _after(numbers[:2]))),
+        "^": (first, _next_version(numbers[:1])),
+        **dict.fromkeys(("~", "~>"), (first, _next_version(numbers[:2]))),
     }.get(operator, (first, after))
 
 
-def _after(prefix: list[int]) -> Version:
+def _next_version(prefix: list[int]) -> Version:
     """Return the lowest version above all versions that start with ``prefix``."""
     return (*prefix[:-1], prefix[-1] + 1, 0, 0)[:3] if prefix else _HIGHEST
 
 
-def _numbers(version: str) -> Version:
+def _parse_version(version: str) -> Version:
     return tuple(map(int, version.split(".")))

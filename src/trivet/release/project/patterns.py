@@ -42,7 +42,7 @@ class Pattern:
     variables: Mapping[str, str]
 
 
-def pattern(written: str, *, numbered: bool = False) -> Pattern:
+def convert_pattern(source: str, *, numbered: bool = False) -> Pattern:
     """Convert a pattern for nginx.
 
     Args:
@@ -67,12 +67,12 @@ def pattern(written: str, *, numbered: bool = False) -> Pattern:
             variables[name] = variable
         return f"(?<{variable}>"
 
-    return Pattern(_TOKEN.sub(rename_group, written), variables)
+    return Pattern(_TOKEN.sub(rename_group, source), variables)
 
 
-def problem(written: str) -> str | None:
+def find_syntax_error(source: str) -> str | None:
     """Return an error message for common PCRE syntax errors, or None. nginx detects the rest."""
-    bare = _ATOM.sub("a", written)
+    bare = _ATOM.sub("a", source)
     if re.search(r"\(\?[a-zA-Z^]*x", bare):
         # In extended mode, comments may have any character.
         return None
@@ -86,18 +86,18 @@ def problem(written: str) -> str | None:
     return next((f"is not a valid regular expression: {text}" for text, applies in mistakes.items() if applies), None)
 
 
-def references(text: str) -> tuple[str, ...]:
+def group_references(text: str) -> tuple[str, ...]:
     """Return the group names and numbers referenced in a text such as ``/static/$resource``; ``$`` for a lone ``$``."""
     return tuple(match["braced"] or match["number"] or match["name"] or "$" for match in _REFERENCE.finditer(text))
 
 
-def unknown(text: str, written: str | None) -> tuple[str, ...]:
+def undefined_groups(text: str, source: str | None) -> tuple[str, ...]:
     """Return the references in ``text`` that are not groups of the pattern (all of them if it is None)."""
-    known = pattern(written, numbered=True).variables if written is not None else {}
-    return tuple(name for name in references(text) if name not in known)
+    known = convert_pattern(source, numbered=True).variables if source is not None else {}
+    return tuple(name for name in group_references(text) if name not in known)
 
 
-def filled(text: str, variables: Mapping[str, str]) -> str:
+def substitute_groups(text: str, variables: Mapping[str, str]) -> str:
     """Replace the group references in ``text`` with nginx variables.
 
     Raises:

@@ -17,18 +17,18 @@ from yaml.error import MarkedYAMLError, YAMLError
 from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 from yaml.reader import ReaderError
 
-from trivet.release.project.composer import CONSTANT_TAG, DEEPEST, Loader, Misplaced, respaced
 from trivet.release.project.findings import Report
-from trivet.release.project.syntax import explained
-from trivet.user_input import QUOTES, NoTextError, called, decoded, too_large, unseen
+from trivet.release.project.syntax import explain_error
+from trivet.release.project.yaml_loader import CONSTANT_TAG, MAX_DEPTH, Loader, MisplacedCharacter, normalize_spaces
+from trivet.user_input import QUOTES, NotUtf8Error, decode_utf8, describe_character, find_invisible, size_limit_error
 
 KNOWN_TAGS = (CONSTANT_TAG, "!include", "!archive")
-TWICE = "is defined twice"
-MOST_VALUES = 100_000
+DUPLICATE_KEY = "is defined twice"
+MAX_ALIAS_VALUES = 100_000
 """Limit on values expanded from aliases: real files have hundreds, but nested aliases can produce billions."""
 CONFLICT = re.compile(r"^(<{7} |>{7} )")
 _TYPOGRAPHIC = re.compile(f"[{QUOTES}]([^{QUOTES}]*)[{QUOTES}]")
-STANDARD = "tag:yaml.org,2002:"
+STANDARD_TAG_PREFIX = "tag:yaml.org,2002:"
 
 
 @dataclass(frozen=True)
@@ -124,12 +124,12 @@ class Table:
 Value = Leaf | Listing | Table
 
 
-def plain(value: Value) -> Any:
+def to_plain(value: Value) -> Any:
     """Convert a value to JSON-serializable data."""
     if isinstance(value, Listing):
-        return [plain(item) for item in value.items]
+        return [to_plain(item) for item in value.items]
     if isinstance(value, Table):
-        return {pair.key: plain(pair.value) for pair in value}
+        return {pair.key: to_plain(pair.value) for pair in value}
     if isinstance(value.value, Tagged):
         return f"{value.value.tag} {value.value.text}"
     return str(value.value) if isinstance(value.value, Constant) else value.value
@@ -140,10 +140,10 @@ def read(content: bytes, file: str, report: Report) -> Table | None:
 
     A byte order mark and CRLF line endings are accepted. ``file`` is used only in the findings added to ``report``.
     """
-    return mapping(read_any(content, file, report), file, report)
+    return require_mapping(read_any(content, file, report), file, report)
 
 
-def mapping(value: Value | None, file: str, report: Report) -> Table | None:
+def require_mapping(value: Value | None, file: str, report: Report) -> Table | None:
     """Return ``value`` if it is a mapping, otherwise None. Reports an error unless the file is empty."""
     if value is None or isinstance(value, Table):
         return value
@@ -154,30 +154,32 @@ def mapping(value: Value | None, file: str, report: Report) -> Table | None:
 
 def read_any(content: bytes, file: str, report: Report, *, tags: Collection[str] = KNOWN_TAGS) -> Value | None:
     """Parse a file with any top-level type; return None if it is invalid. Tags not in ``tags`` are errors."""
-    if message := too_large(len(content)):
+    if message := size_limit_error(len(content)):
         report.error(file, 0, "", message)
         return None
     try:
-        text = decoded(content)
-    except NoTextError as error:
+        text = decode_utf8(content)
+    except NotUtf8Error as error:
         report.error(file, error.line, "", error.what)
         return None
     for number, row in enumerate(text.splitlines(), 1):
         if CONFLICT.match(row):
             report.error(file, number, "", "a merge conflict was committed; keep one side and remove the markers")
             return None
-    node = _composed(text, file, report)
+    node = _compose(text, file, report)
     return _Converter(file, report, tags).value(node, ()) if node is not None else None
 
 
-def _composed(text: str, file: str, report: Report) -> Node | None:
-    text, misplaced = respaced(text)
-    by_character: dict[str, list[Misplaced]] = {}
+def _compose(text: str, file: str, report: Report) -> Node | None:
+    text, misplaced = normalize_spaces(text)
+    by_character: dict[str, list[MisplacedCharacter]] = {}
     for occurrence in misplaced:
         by_character.setdefault(occurrence.character, []).append(occurrence)
     for character, (first, *others) in by_character.items():
         also = f"; also in {len(others)} more line{'s' if len(others) > 1 else ''}" if others else ""
-        message = f"column {first.column}: found {called(character)}; replace it with a space or remove it{also}"
+        message = (
+            f"column {first.column}: found {describe_character(character)}; replace it with a space or remove it{also}"
+        )
         report.error(file, first.line, "", message)
     try:
         node: Node | None = Loader(text).get_single_node()
@@ -185,7 +187,7 @@ def _composed(text: str, file: str, report: Report) -> Node | None:
     except MarkedYAMLError as error:
         # A syntax error caused by a misplaced character is already reported.
         if not misplaced:
-            report.error(file, *explained(error, text))
+            report.error(file, *explain_error(error, text))
     except ReaderError as error:
         line = text.encode()[: error.position].count(b"\n") + 1
         report.error(file, line, "", f"the character {chr(error.character)!r} is not allowed in YAML")
@@ -209,8 +211,8 @@ class _Converter:
         line = node.start_mark.line + 1
         if not isinstance(node, MappingNode | SequenceNode):
             return self._leaf(node, path)
-        if (message := self._endless(node)) is not None:
-            self._refuse(node, path, message)
+        if (message := self._check_aliases(node)) is not None:
+            self._report_once(node, path, message)
             return Leaf(None, line)
         self._check_tag(node, "", path)
         self._open.add(id(node))
@@ -221,28 +223,28 @@ class _Converter:
         finally:
             self._open.discard(id(node))
 
-    def _endless(self, node: Node) -> str | None:
+    def _check_aliases(self, node: Node) -> str | None:
         """Return an error message if aliases are recursive or expand beyond the limits, otherwise None."""
         if id(node) in self._open:
             return "an alias contains itself"
         if id(node) in self._seen:
             self._repeated += 1 + len(node.value)
         self._seen.add(id(node))
-        if self._repeated > MOST_VALUES:
-            return f"aliases expand to more than {MOST_VALUES} values"
-        return f"aliases are nested more than {DEEPEST} levels deep" if len(self._open) >= DEEPEST else None
+        if self._repeated > MAX_ALIAS_VALUES:
+            return f"aliases expand to more than {MAX_ALIAS_VALUES} values"
+        return f"aliases are nested more than {MAX_DEPTH} levels deep" if len(self._open) >= MAX_DEPTH else None
 
-    def _refuse(self, node: Node, path: tuple[str, ...], what: str) -> None:
-        if not any(finding.message == what for finding in self._report.errors):
-            self._report.error(self._file, node.start_mark.line + 1, ".".join(path), what)
+    def _report_once(self, node: Node, path: tuple[str, ...], message: str) -> None:
+        if not any(finding.message == message for finding in self._report.errors):
+            self._report.error(self._file, node.start_mark.line + 1, ".".join(path), message)
 
     def _leaf(self, node: Node, path: tuple[str, ...]) -> Leaf:
         line, written = node.start_mark.line + 1, str(node.value)
         style = (node.style or None) if isinstance(node, ScalarNode) else None
         if (text := self._check_tag(node, written, path)) is not None:
             return Leaf(text, line, text, "'")
-        if style is None and written and (character := unseen(written[0] + written[-1])) is not None:
-            message = f"`{written.strip()}` starts or ends with {called(character)}; remove it"
+        if style is None and written and (character := find_invisible(written[0] + written[-1])) is not None:
+            message = f"`{written.strip()}` starts or ends with {describe_character(character)}; remove it"
             self._report.error(self._file, line, ".".join(path), message)
         if style is None and (quoted := _TYPOGRAPHIC.fullmatch(written)) is not None:
             message = f"YAML does not treat the typographic quotes in `{written}` as quotes; write `\"` or `'`"
@@ -271,7 +273,7 @@ class _Converter:
             key = self._key(key_node, path)
             key_path = (*path, key)
             if (first := explicit.get(key)) is not None:
-                message = f"key `{key}` {TWICE} (first at line {first.line}); merge the two definitions"
+                message = f"key `{key}` {DUPLICATE_KEY} (first at line {first.line}); merge the two definitions"
                 self._report.error(self._file, line, ".".join(key_path), message)
                 continue
             explicit[key] = Pair(key, line, self.value(value_node, key_path))
@@ -284,8 +286,8 @@ class _Converter:
         if node.tag == CONSTANT_TAG:
             return str(Constant(node.value))
         key = str(node.value)
-        if (character := unseen(key)) is not None:
-            message = f"this key contains {called(character)}; remove it"
+        if (character := find_invisible(key)) is not None:
+            message = f"this key contains {describe_character(character)}; remove it"
             self._report.error(self._file, node.start_mark.line + 1, ".".join((*path, key)), message)
             return key.replace(character, "")
         return key
@@ -298,8 +300,8 @@ class _Converter:
             if not isinstance(source, MappingNode):
                 self._report.error(self._file, line, ".".join((*path, "<<")), "`<<` needs a mapping to merge")
                 continue
-            if (message := self._endless(source)) is not None:
-                self._refuse(source, path, message)
+            if (message := self._check_aliases(source)) is not None:
+                self._report_once(source, path, message)
                 continue
             self._open.add(id(source))
             merged = {**self._pairs(source, path), **merged}
@@ -314,16 +316,16 @@ def _scalar(node: Node) -> Plain:
         return Tagged(node.tag, str(node.value))
     # `!!str 12` is a string, and `!!int "12"` is a number.
     quoted = isinstance(node, ScalarNode) and bool(node.style)
-    if (quoted and not _is_number(node.tag)) or node.tag == f"{STANDARD}str":
+    if (quoted and not _is_number(node.tag)) or node.tag == f"{STANDARD_TAG_PREFIX}str":
         return str(node.value)
-    return evaluated(str(node.value))
+    return evaluate_scalar(str(node.value))
 
 
 def _is_number(tag: str | None) -> bool:
-    return tag in (f"{STANDARD}int", f"{STANDARD}float", f"{STANDARD}bool")
+    return tag in (f"{STANDARD_TAG_PREFIX}int", f"{STANDARD_TAG_PREFIX}float", f"{STANDARD_TAG_PREFIX}bool")
 
 
-def evaluated(text: str) -> str | int | float | bool | None:
+def evaluate_scalar(text: str) -> str | int | float | bool | None:
     """Evaluate a plain scalar by Symfony's rules: ``yes`` and ``12:30`` are strings, and ``010`` is octal."""
     lowered = text.lower()
     if text in ("", "~") or lowered == "null":
@@ -336,10 +338,10 @@ def evaluated(text: str) -> str | int | float | bool | None:
         return float("-inf")
     if lowered == ".nan":
         return float("nan")
-    return _number(text)
+    return _parse_number(text)
 
 
-def _number(text: str) -> str | int | float:
+def _parse_number(text: str) -> str | int | float:
     digits = text.replace("_", "") if re.fullmatch(r"[+-]?[0-9][0-9_]*", text) else text
     if re.fullmatch(r"0[0-7]+", digits):
         return int(digits, 8)

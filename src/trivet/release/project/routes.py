@@ -10,9 +10,9 @@ from typing import Any
 
 from trivet.release.project import keys, patterns
 from trivet.release.project.application import Application
-from trivet.release.project.findings import Report, near
+from trivet.release.project.findings import Report, did_you_mean
 from trivet.release.project.locations import EXPIRES
-from trivet.release.project.reader import Leaf, Table, plain
+from trivet.release.project.reader import Leaf, Table, to_plain
 from trivet.release.project.section import Section, as_written
 from trivet.release.project.services import VARNISH, Service
 from trivet.user_input import host as host_name
@@ -22,7 +22,7 @@ TYPES = ("upstream", "redirect")
 CODES = (301, 302, 307, 308)
 DEFAULT_URL = "https://{default}/"
 PRODUCTION = ("production", "master", "main")
-NEVER_IN_KEY = ("accept-encoding", "connection", "cookie", "proxy-authorization", "te", "upgrade")
+FORBIDDEN_CACHE_HEADERS = ("accept-encoding", "connection", "cookie", "proxy-authorization", "te", "upgrade")
 """Headers that the platform rejects in a cache key: they are hop-by-hop or handled separately."""
 _HEADER = re.compile(r"[A-Za-z0-9-]+")
 _URL = re.compile(r"(?P<scheme>https?)://(?P<host>[^/]+)(?P<path>/.*)?")
@@ -118,7 +118,7 @@ def read_routes(
         report.warning(file, 0, "", message)
         return [Route(DEFAULT_URL, DEFAULT_URL, "upstream", applications[0].name)] if applications else []
     top = Section(table, file, (), report)
-    routes = [route for pair in top if (route := _route(top, pair.key, applications, services)) is not None]
+    routes = [route for pair in top if (route := _read_route(top, pair.key, applications, services)) is not None]
     # An invalid route may have been the upstream route.
     if routes and len(routes) == len(list(top)) and not any(route.type == "upstream" for route in routes):
         report.error(file, routes[0].line, "", "every route is a redirect; at least one needs `type: upstream`")
@@ -129,55 +129,59 @@ def read_routes(
     return routes
 
 
-def _route(top: Section, key: str, applications: Sequence[Application], services: Sequence[Service]) -> Route | None:
+def _read_route(
+    top: Section, key: str, applications: Sequence[Application], services: Sequence[Service]
+) -> Route | None:
     match = _URL.fullmatch(key)
     if match is None:
         top.error(key, "a route must start with http:// or https://, such as `https://{default}/`")
         return None
-    if (problem := _wrong_host(match["host"])) is not None:
+    if (problem := _host_error(match["host"])) is not None:
         top.error(key, problem)
         return None
     section = top.section(key)
-    section.only(keys.ROUTE)
-    top.single_line(key, key)
+    section.check_keys(keys.ROUTE)
+    top.check_single_line(key, key)
     kind = section.text("type")
     if kind not in TYPES:
-        section.error("type", f"`{kind}` is not a valid route type; use upstream or redirect{near(kind, TYPES)}")
+        section.error(
+            "type", f"`{kind}` is not a valid route type; use upstream or redirect{did_you_mean(kind, TYPES)}"
+        )
         return None
     if "*" in match["host"]:
         top.note(key, "a wildcard needs a certificate that covers it")
     upstream = to = ""
     if kind == "upstream":
-        upstream = _upstream(section, applications, services)
+        upstream = _read_upstream(section, applications, services)
     elif not (to := section.text("to")):
         section.error("to", "a redirect needs a target URL in `to`")
-    elif (problem := _wrong_target(to)) is not None:
+    elif (problem := _target_error(to)) is not None:
         section.error("to", problem)
-    section.literal("to", to)
+    section.check_literal("to", to)
     unused_keys = ("to",) if kind == "upstream" else ("upstream", "cache", "ssi", "redirects", "primary")
-    section.no_effect(unused_keys, f"with `type: {kind}`")
+    section.warn_no_effect(unused_keys, f"with `type: {kind}`")
     return Route(
-        url=with_host(key),
+        url=normalize_url(key),
         original_url=key if match["path"] else f"{key}/",
         type=kind,
         upstream=upstream,
         to=to,
-        primary=section.truth("primary", False),
+        primary=section.boolean("primary", False),
         id=section.text("id") or None,
         attributes=as_written(section.section("attributes").table),
-        cache=_cache(section),
-        includes=_includes(section),
-        redirects=_redirects(section.section("redirects")),
+        cache=_read_cache(section),
+        includes=_read_ssi(section),
+        redirects=_read_redirects(section.section("redirects")),
         line=section.line(),
     )
 
 
-def _wrong_host(host: str) -> str | None:
+def _host_error(host: str) -> str | None:
     """Return an error message for an invalid route host, or None."""
     for placeholder in _PLACEHOLDER.findall(host):
         if placeholder not in PLACEHOLDERS:
             normalized = f"{{{placeholder.strip('${} ').lower()}}}"
-            return f"unknown placeholder `{placeholder}`{near(normalized, PLACEHOLDERS)}"
+            return f"unknown placeholder `{placeholder}`{did_you_mean(normalized, PLACEHOLDERS)}"
     name, colon, port = host.partition(":")
     if colon:
         return f"a route must not have a port; remove `:{port}`"
@@ -185,22 +189,22 @@ def _wrong_host(host: str) -> str | None:
     return None if is_host(host_name(bare)) else f"`{name}` is not a valid host name"
 
 
-def _wrong_target(to: str) -> str | None:
+def _target_error(to: str) -> str | None:
     """Return an error message for an invalid redirect target, or None. A bare path would match the same route."""
     match = _URL.fullmatch(to)
     if match is None:
         return f"`{to}` is not a valid URL; write `https://{to.lstrip('/')}`"
     unknown_placeholders = [item for item in _PLACEHOLDER.findall(match["host"]) if item not in PLACEHOLDERS]
-    return _wrong_host(match["host"]) if unknown_placeholders else None
+    return _host_error(match["host"]) if unknown_placeholders else None
 
 
-def with_host(url: str) -> str:
+def normalize_url(url: str) -> str:
     """Return the URL with its host normalized as browsers send it."""
     match = _URL.fullmatch(url)
     return f"{match['scheme']}://{host_name(match['host'])}{match['path'] or ''}" if match is not None else url
 
 
-def _upstream(section: Section, applications: Sequence[Application], services: Sequence[Service]) -> str:
+def _read_upstream(section: Section, applications: Sequence[Application], services: Sequence[Service]) -> str:
     name, _, endpoint = section.text("upstream").partition(":")
     known = [application.name for application in applications]
     varnish = next((item for item in services if item.id == name and item.type == VARNISH), None)
@@ -209,7 +213,7 @@ def _upstream(section: Section, applications: Sequence[Application], services: S
     if not name:
         section.error("upstream", "`upstream` is missing; for example, write `upstream: 'mymagento:http'`")
     elif known and name not in known:
-        section.error("upstream", f"unknown application `{name}`{near(name, known)}")
+        section.error("upstream", f"unknown application `{name}`{did_you_mean(name, known)}")
     elif endpoint not in ("", "http", "php"):
         section.error("upstream", f"an application's endpoint must be `http`, not `{endpoint}`")
     return name
@@ -231,11 +235,11 @@ def _behind_varnish(section: Section, varnish: Service, applications: Sequence[s
     return backends[0]
 
 
-def _cache(route: Section) -> Cache | None:
+def _read_cache(route: Section) -> Cache | None:
     if not route.has("cache") or _is_off(route, "cache"):
         return None
     section = route.section("cache")
-    section.only(keys.CACHE)
+    section.check_keys(keys.CACHE)
     seconds = section.number("default_ttl", 0) or 0
     if seconds < 0:
         section.error("default_ttl", f"must be 0 or more seconds, not {seconds}")
@@ -243,10 +247,10 @@ def _cache(route: Section) -> Cache | None:
     for name in cache.headers:
         if not _HEADER.fullmatch(name):
             section.error("headers", f"`{name}` is not a valid header name")
-        elif name.lower() in NEVER_IN_KEY:
+        elif name.lower() in FORBIDDEN_CACHE_HEADERS:
             hint = "; use `cookies` instead" if name.lower() == "cookie" else ""
             section.error("headers", f"`{name}` cannot be part of the cache key{hint}")
-    if not section.truth("enabled", True):
+    if not section.boolean("enabled", True):
         return None
     _check_cookies(section, cache.cookies)
     return cache
@@ -264,19 +268,19 @@ def _check_cookies(section: Section, cookies: Sequence[str]) -> None:
         if name.startswith("/") and not is_expression:
             section.warning("cookies", f"`{name}` has no effect; write a name, or an expression between two slashes")
             continue
-        section.single_line("cookies", name)
-        if is_expression and (problem := patterns.problem(name[1:-1])) is not None:
+        section.check_single_line("cookies", name)
+        if is_expression and (problem := patterns.find_syntax_error(name[1:-1])) is not None:
             # Only simple patterns are passed to nginx; complex ones match every cookie.
             report = section.warning if set(name) & set("\\(){}|") else section.error
             report("cookies", f"`{name}` {problem}")
 
 
-def _includes(route: Section) -> bool:
+def _read_ssi(route: Section) -> bool:
     if not route.has("ssi") or _is_off(route, "ssi"):
         return False
     section = route.section("ssi")
-    section.only(keys.SSI)
-    return section.truth("enabled", False)
+    section.check_keys(keys.SSI)
+    return section.boolean("enabled", False)
 
 
 def _is_off(route: Section, key: str) -> bool:
@@ -285,38 +289,38 @@ def _is_off(route: Section, key: str) -> bool:
     return pair is not None and isinstance(pair.value, Leaf) and pair.value.value is False
 
 
-def _redirects(section: Section) -> tuple[PathRedirect, ...]:
-    section.only(keys.REDIRECTS)
+def _read_redirects(section: Section) -> tuple[PathRedirect, ...]:
+    section.check_keys(keys.REDIRECTS)
     _check_expires(section)
     paths = section.section("paths")
     if not list(paths):
-        section.no_effect(["expires"], "without `paths`")
+        section.warn_no_effect(["expires"], "without `paths`")
     redirects = []
     for pair in paths:
         entry = paths.section(pair.key)
-        entry.only(keys.REDIRECT)
+        entry.check_keys(keys.REDIRECT)
         _check_expires(entry)
-        regexp = entry.truth("regexp", False)
+        regexp = entry.boolean("regexp", False)
         to = entry.text("to")
-        entry.single_line("to", to)
+        entry.check_single_line("to", to)
         _check_path(paths, pair.key, regexp=regexp)
         if regexp:
-            enabled = (key for key in ("prefix", "append_suffix") if plain(entry.table).get(key))
-            entry.no_effect(enabled, "with `regexp: true`; use a capture group in `to`")
+            enabled = (key for key in ("prefix", "append_suffix") if to_plain(entry.table).get(key))
+            entry.warn_no_effect(enabled, "with `regexp: true`; use a capture group in `to`")
         if not entry.has("to"):
             paths.error(pair.key, "a redirect needs `to`")
-        elif to.startswith(("{", "http")) and (problem := _wrong_target(to)) is not None:
+        elif to.startswith(("{", "http")) and (problem := _target_error(to)) is not None:
             entry.error("to", problem)
-        for name in patterns.unknown(to, pair.key if regexp else None):
+        for name in patterns.undefined_groups(to, pair.key if regexp else None):
             entry.error("to", f"`${name.removeprefix('$')}` is not a capture group of the path's pattern")
         redirects.append(
             PathRedirect(
                 path=pair.key,
                 to=to,
                 regexp=regexp,
-                prefix=not regexp and entry.truth("prefix", True),
-                append_suffix=not regexp and entry.truth("append_suffix", True),
-                code=_code(entry),
+                prefix=not regexp and entry.boolean("prefix", True),
+                append_suffix=not regexp and entry.boolean("append_suffix", True),
+                code=_read_code(entry),
                 expires=_in_seconds(entry.text("expires", section.text("expires"))),
                 line=pair.line,
             )
@@ -325,17 +329,17 @@ def _redirects(section: Section) -> tuple[PathRedirect, ...]:
 
 
 def _check_path(paths: Section, path: str, *, regexp: bool) -> None:
-    paths.single_line(path, path)
+    paths.check_single_line(path, path)
     if not regexp and not path.startswith("/"):
         paths.error(path, "a path must start with a slash")
-    elif regexp and (problem := patterns.problem(path)) is not None:
+    elif regexp and (problem := patterns.find_syntax_error(path)) is not None:
         paths.error(path, problem)
 
 
-def _code(redirect: Section) -> int:
+def _read_code(redirect: Section) -> int:
     code = redirect.number("code")
     if code == 0:
-        redirect.no_effect(["code"], "when it is 0; the default of 302 applies")
+        redirect.warn_no_effect(["code"], "when it is 0; the default of 302 applies")
     elif code is not None and code not in CODES:
         redirect.error(
             "code", f"{code} is not a valid redirect code; use one of {', '.join(str(item) for item in CODES)}"
@@ -350,9 +354,9 @@ def _in_seconds(expires: str) -> str:
 
 def _check_overridden(file: str, routes: Sequence[Route], report: Report) -> None:
     """Warn about routes that are overridden by another route for the same URL."""
-    by_url = {with_host(route.original_url): route for route in routes}
+    by_url = {normalize_url(route.original_url): route for route in routes}
     for route in routes:
-        url = with_host(route.original_url)
+        url = normalize_url(route.original_url)
         secure = by_url.get(url.replace("http://", "https://", 1), route)
         if by_url[url] is not route:
             message = f"has no effect: the route on line {by_url[url].line} has the same URL; remove one of them"
@@ -399,15 +403,15 @@ def _check_hops(file: str, routes: Sequence[Route], report: Report) -> None:
             for other in by_host.get(_host(redirect.to), ()):
                 key = ".".join((route.url, "redirects", "paths", redirect.path))
                 target = f"`{redirect.path}` points to {_host(redirect.to)}, which redirects to {other.to}"
-                if _leads_back(route, redirect, other):
+                if _is_loop(route, redirect, other):
                     report.error(file, redirect.line, key, f"{target}: a loop")
                 else:
                     report.warning(file, redirect.line, key, f"{target}: two hops")
-        if route.type == "redirect" and _slashed(route.to) == _slashed(route.url):
+        if route.type == "redirect" and _with_root_slash(route.to) == _with_root_slash(route.url):
             report.error(file, route.line, route.url, "this route redirects to itself")
 
 
-def _leads_back(route: Route, redirect: PathRedirect, other: Route) -> bool:
+def _is_loop(route: Route, redirect: PathRedirect, other: Route) -> bool:
     """Return whether the second redirect returns to the path that the first one redirects."""
     if redirect.regexp or _host(other.to) != _host(route.url):
         return False
@@ -425,11 +429,11 @@ def _path(url: str) -> str:
     return (match["path"] if match is not None else url) or "/"
 
 
-def _slashed(url: str) -> str:
+def _with_root_slash(url: str) -> str:
     return url if _path(url) != "/" or url.endswith("/") else f"{url}/"
 
 
-def resolved(routes: Sequence[Route], domains: Sequence[str], environment: str) -> list[Route]:
+def resolve_routes(routes: Sequence[Route], domains: Sequence[str], environment: str) -> list[Route]:
     """Fill in the environment's domains and add the implicit route for the other scheme.
 
     An HTTP-only route is also served over HTTPS. For an HTTPS-only route, HTTP redirects to it.
@@ -442,11 +446,11 @@ def resolved(routes: Sequence[Route], domains: Sequence[str], environment: str) 
     by_url: dict[str, Route] = {}
     for route in sorted(routes, key=lambda item: "{default}" in item.url):
         # `{default}` is processed last, so that it takes precedence over `{all}` for the same URL.
-        urls = _urls(with_host(route.original_url), domains, environment)
+        urls = _expand_url(normalize_url(route.original_url), domains, environment)
         for url, domain in zip(urls, domains or ["{all}"], strict=False):
             # In a redirect target, `{all}` means the domain of the route itself.
             redirects = tuple(replace(item, to=item.to.replace("{all}", domain)) for item in route.redirects)
-            to = _target(route.to.replace("{all}", domain), domains)
+            to = _resolve_target(route.to.replace("{all}", domain), domains)
             by_url[url] = replace(route, url=url, to=to, redirects=redirects)
     for url, route in list(by_url.items()):
         scheme, rest = url.split("://", 1)
@@ -461,7 +465,7 @@ def resolved(routes: Sequence[Route], domains: Sequence[str], environment: str) 
     return sorted(by_url.values(), key=lambda item: (item.url.split("://")[1], item.url))
 
 
-def _urls(url: str, domains: Sequence[str], environment: str) -> list[str]:
+def _expand_url(url: str, domains: Sequence[str], environment: str) -> list[str]:
     if not domains:
         return [url]
     if "{all}" in url:
@@ -474,5 +478,5 @@ def _urls(url: str, domains: Sequence[str], environment: str) -> list[str]:
     return [url.replace(host, f"{host}.{domains[0]}", 1)]
 
 
-def _target(to: str, domains: Sequence[str]) -> str:
-    return with_host(to.replace("{default}", domains[0]) if domains else to)
+def _resolve_target(to: str, domains: Sequence[str]) -> str:
+    return normalize_url(to.replace("{default}", domains[0]) if domains else to)

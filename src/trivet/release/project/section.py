@@ -7,12 +7,12 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from trivet.release.project.findings import Report, near
+from trivet.release.project.findings import Report, did_you_mean
 from trivet.release.project.keys import Key, Use
-from trivet.release.project.reader import Leaf, Listing, Pair, Table, Value, plain
-from trivet.user_input import QUOTES, called, misread
+from trivet.release.project.reader import Leaf, Listing, Pair, Table, Value, to_plain
+from trivet.user_input import QUOTES, describe_character, find_confusable
 
-TRUTHS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
+BOOLEAN_WORDS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
 """Words that YAML parsers read as booleans; Symfony's parser accepts only ``true`` and ``false``."""
 CONTROL = re.compile(r"[\x00-\x1f\x7f]")
 """Characters that nginx, PHP and systemd configuration cannot contain."""
@@ -64,32 +64,32 @@ class Section:
     def note(self, key: str, message: str) -> None:
         self.report.note(self.file, self.line(key), self.name(key), message)
 
-    def only(self, keys: Iterable[Key], *, strict: bool = False) -> None:
+    def check_keys(self, keys: Iterable[Key], *, strict: bool = False) -> None:
         """Warn about unknown and unsupported keys. With ``strict``, unknown keys are errors."""
         known = {key.name: key for key in keys}
         for pair in self:
             if pair.key not in known:
                 report = self.error if strict else self.warning
-                report(pair.key, f"unknown key{near(pair.key, known)}")
+                report(pair.key, f"unknown key{did_you_mean(pair.key, known)}")
             elif known[pair.key].use is Use.IGNORED:
                 instead = known[pair.key].instead
                 message = "is not supported by Trivet and is ignored"
                 self.warning(pair.key, f"{message}: {instead}" if instead else message)
 
-    def no_effect(self, keys: Iterable[str], reason: str) -> None:
+    def warn_no_effect(self, keys: Iterable[str], reason: str) -> None:
         """Warn "has no effect <reason>" for each of ``keys`` that is set."""
         for key in filter(self.has, keys):
             self.warning(key, f"has no effect {reason}")
 
-    def single_line(self, key: str, *values: str) -> None:
+    def check_single_line(self, key: str, *values: str) -> None:
         """Reject values that contain a control character."""
         if match := CONTROL.search("".join(values)):
             hint = "write it on one line, or use `>-`" if match[0] == "\n" else "remove it"
             self.undeployable(key, f"must not contain the control character {match[0]!r}; {hint}")
 
-    def literal(self, key: str, *values: str) -> None:
+    def check_literal(self, key: str, *values: str) -> None:
         """Reject values that nginx cannot use as literal text."""
-        self.single_line(key, *values)
+        self.check_single_line(key, *values)
         if "$" in "".join(values):
             self.undeployable(key, "must not contain `$`, which nginx interprets as a variable; remove it")
 
@@ -100,13 +100,13 @@ class Section:
             return default
         if isinstance(pair.value, Leaf):
             return as_text(pair.value)
-        self.error(key, f"must be a string, not {_article(pair.value)}")
+        self.error(key, f"must be a string, not {_describe(pair.value)}")
         return default
 
     def command(self, key: str, default: str = "") -> str:
         """Return a shell command, and report no-break spaces and typographic quotes in it."""
         command = self.text(key, default)
-        if (mistake := misread(command)) is None:
+        if (mistake := find_confusable(command)) is None:
             return command
         index, character = mistake
         before = command[:index]
@@ -116,7 +116,7 @@ class Section:
             line = pair.value.line + 1 + before.count("\n")
         position = f"after `{before.split()[-1]}`" if before.split() else "at the start"
         hint = "write `\"` or `'`" if character in QUOTES else "write a space"
-        message = f"found {called(character)} {position}, which the shell treats as part of a word; {hint}"
+        message = f"found {describe_character(character)} {position}, which the shell treats as part of a word; {hint}"
         self.report.error(self.file, line, self.name(key), message)
         return command
 
@@ -134,21 +134,24 @@ class Section:
         if isinstance(pair.value, Leaf) and pair.value.style and pair.value.written.strip().isdecimal():
             self.warning(key, f"`{pair.value.written}` is a string; remove the quotes")
             return int(pair.value.written)
-        self.error(key, f"must be an integer, not {_article(pair.value)}")
+        self.error(key, f"must be an integer, not {_describe(pair.value)}")
         return default
 
-    def truth(self, key: str, default: bool) -> bool:
+    def boolean(self, key: str, default: bool) -> bool:
         """Return a boolean value; accepts ``yes``, ``on`` and the like with a warning."""
         pair = self.table.get(key)
         if pair is None:
             return default
         if isinstance(pair.value, Leaf) and isinstance(pair.value.value, bool):
             return pair.value.value
-        if isinstance(pair.value, Leaf) and (boolean := TRUTHS.get(pair.value.written.strip().lower())) is not None:
+        if (
+            isinstance(pair.value, Leaf)
+            and (boolean := BOOLEAN_WORDS.get(pair.value.written.strip().lower())) is not None
+        ):
             advice = "remove the quotes" if pair.value.style else f"write `{str(boolean).lower()}`"
             self.warning(key, f"`{pair.value.written}` is a string; {advice}")
             return boolean
-        self.error(key, f"must be true or false, not {_article(pair.value)}")
+        self.error(key, f"must be true or false, not {_describe(pair.value)}")
         return default
 
     def texts(self, key: str, default: tuple[str, ...] = ()) -> tuple[str, ...]:
@@ -164,7 +167,7 @@ class Section:
             text = as_text(pair.value)
             self.warning(key, f"must be a list; `{text}` is treated as its only entry: write `[{text}]`")
             return (text,)
-        self.error(key, f"must be a list of strings, not {_article(pair.value)}")
+        self.error(key, f"must be a list of strings, not {_describe(pair.value)}")
         return default
 
     def section(self, key: str) -> Section:
@@ -174,7 +177,7 @@ class Section:
         if pair is not None and isinstance(pair.value, Table):
             return Section(pair.value, self.file, path, self.report, deployed=self.deployed)
         if pair is not None and not _is_empty(pair.value):
-            self.error(key, f"must be a mapping of keys to values, not {_article(pair.value)}")
+            self.error(key, f"must be a mapping of keys to values, not {_describe(pair.value)}")
         return Section(Table((), self.line(key)), self.file, path, self.report)
 
 
@@ -191,7 +194,7 @@ def as_written(value: Value) -> Any:
         return [as_written(item) for item in value.items]
     if isinstance(value, Table):
         return {pair.key: as_written(pair.value) for pair in value}
-    return value.written if value.changes else plain(value)
+    return value.written if value.changes else to_plain(value)
 
 
 def _is_empty(value: Value) -> bool:
@@ -199,7 +202,7 @@ def _is_empty(value: Value) -> bool:
     return not value.items if isinstance(value, Listing) else isinstance(value, Leaf) and value.value is None
 
 
-def _article(value: Value) -> str:
+def _describe(value: Value) -> str:
     if isinstance(value, Leaf):
         return f"`{as_text(value)}`" if value.value is not None else "nothing"
     return "a list" if isinstance(value, Listing) else "a mapping"

@@ -9,12 +9,12 @@ from dataclasses import asdict, dataclass
 from typing import Any
 
 from trivet.release.project import keys
-from trivet.release.project.findings import Report, near
-from trivet.release.project.reader import Table, plain
+from trivet.release.project.findings import Report, did_you_mean
+from trivet.release.project.reader import Table, to_plain
 from trivet.release.project.section import Section
 
-SMALLEST_DISK_MB = 128
-LARGEST_PACKET_MB = 100
+MIN_DISK_MB = 128
+MAX_PACKET_MB = 100
 PRIVILEGES = ("ro", "rw", "admin")
 DATABASES = ("mysql", "mariadb")
 VARNISH = "varnish"
@@ -118,11 +118,11 @@ def read_services(table: Table | None, file: str, report: Report) -> tuple[Servi
     if table is None:
         return ()
     top = Section(table, file, (), report)
-    services = [_service(top, pair.key) for pair in top]
+    services = [_read_service(top, pair.key) for pair in top]
     return tuple(service for service in services if service is not None)
 
 
-def _service(top: Section, name: str) -> Service | None:
+def _read_service(top: Section, name: str) -> Service | None:
     section = top.section(name)
     if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9_-]*", name):
         top.error(name, "a service id must contain only letters, digits, hyphens and underscores")
@@ -132,18 +132,18 @@ def _service(top: Section, name: str) -> Service | None:
         top.error(name, "`type` is missing; for example, write `type: mysql:10.6`")
         return None
     if kind not in FAMILIES:
-        section.error("type", f"`{kind}` is not a valid service type{near(kind, FAMILIES)}")
+        section.error("type", f"`{kind}` is not a valid service type{did_you_mean(kind, FAMILIES)}")
         return None
-    section.only(keys.SERVICE)
+    section.check_keys(keys.SERVICE)
     family = FAMILIES[kind]
     _check_version(section, kind, version, family)
     configuration = section.section("configuration")
-    configuration.only(keys.CONFIGURATION)
+    configuration.check_keys(keys.CONFIGURATION)
     if configuration.has("properties"):
         advice = "set `database_max_allowed_packet_mib` or `database_extra_settings` in the inventory"
         configuration.warning("properties", f"is ignored: {advice}")
     _check_family(section, configuration, kind)
-    settings = plain(configuration.table)
+    settings = to_plain(configuration.table)
     if kind in DATABASES:
         schemas = configuration.texts("schemas", (DEFAULT_SCHEMA,))
         _check_mysql(configuration, schemas)
@@ -157,7 +157,7 @@ def _service(top: Section, name: str) -> Service | None:
         id=name,
         type=kind,
         version=version,
-        disk_mb=disk(section) if family.disk else section.number("disk"),
+        disk_mb=read_disk(section) if family.disk else section.number("disk"),
         endpoints=_endpoints(family, configuration),
         configuration=settings,
         line=section.line(),
@@ -169,33 +169,33 @@ def _check_family(section: Section, configuration: Section, kind: str) -> None:
     """Warn about keys that apply only to other service types."""
     reason = f"for a service of type `{kind}`"
     if kind != VARNISH:
-        section.no_effect(["relationships"], reason)
+        section.warn_no_effect(["relationships"], reason)
     if kind not in DATABASES:
-        configuration.no_effect(["schemas"], reason)
+        configuration.warn_no_effect(["schemas"], reason)
     if kind != "solr":
-        configuration.no_effect(["cores", "configsets", "core_config"], reason)
+        configuration.warn_no_effect(["cores", "configsets", "core_config"], reason)
     if kind not in (*DATABASES, "solr") and configuration.has("endpoints"):
         configuration.warning("endpoints", f"only the endpoint names have an effect {reason}")
 
 
 def _backends(section: Section) -> tuple[str, ...]:
     """Return the targets of a service's relationships, written in the short or long form."""
-    relationships = plain(section.table).get("relationships")
+    relationships = to_plain(section.table).get("relationships")
     return tuple(
         str((target.get("service") if isinstance(target, dict) else target) or name).partition(":")[0]
         for name, target in (relationships.items() if isinstance(relationships, dict) else ())
     )
 
 
-def disk(section: Section) -> int | None:
+def read_disk(section: Section) -> int | None:
     """Return ``disk`` in megabytes, and report a value below the platform's minimum."""
     size = section.number("disk")
-    if size is not None and size < SMALLEST_DISK_MB:
-        section.error("disk", f"{size} is below the minimum of {SMALLEST_DISK_MB} MB")
+    if size is not None and size < MIN_DISK_MB:
+        section.error("disk", f"{size} is below the minimum of {MIN_DISK_MB} MB")
     return size
 
 
-def older(version: str, than: tuple[int, ...]) -> bool:
+def is_older(version: str, than: tuple[int, ...]) -> bool:
     """Return whether a version such as ``10.0`` is below ``(10, 4)``; False if it has no digits."""
     numbers = tuple(int(part) for part in re.findall(r"\d+", version))
     return bool(numbers) and numbers < than[: len(numbers)]
@@ -204,7 +204,7 @@ def older(version: str, than: tuple[int, ...]) -> bool:
 def _check_version(section: Section, kind: str, version: str, family: Family) -> None:
     if not version:
         section.warning("type", f"`{kind}` has no version; for example, write `{kind}:1.2`")
-    elif family.oldest is not None and older(version, family.oldest):
+    elif family.oldest is not None and is_older(version, family.oldest):
         minimum = ".".join(str(part) for part in family.oldest)
         section.warning(
             "type", f"`{kind}:{version}` has reached end of life; {kind} {minimum} or later is provided instead"
@@ -224,10 +224,10 @@ def _check_mysql(configuration: Section, schemas: tuple[str, ...]) -> None:
     granted: set[str] = set()
     for pair in endpoints:
         endpoint = endpoints.section(pair.key)
-        endpoint.only(keys.ENDPOINT)
+        endpoint.check_keys(keys.ENDPOINT)
         default = endpoint.text("default_schema")
         if default and default not in schemas:
-            endpoint.error("default_schema", f"unknown schema `{default}`{near(default, schemas)}")
+            endpoint.error("default_schema", f"unknown schema `{default}`{did_you_mean(default, schemas)}")
         privileges = endpoint.section("privileges")
         granted |= {entry.key for entry in privileges}
         if not list(privileges):
@@ -238,7 +238,7 @@ def _check_mysql(configuration: Section, schemas: tuple[str, ...]) -> None:
             endpoint.warning("default_schema", f"the endpoint cannot use `{default}`; add it to `privileges`")
         for entry in privileges:
             if entry.key not in schemas:
-                privileges.error(entry.key, f"unknown schema `{entry.key}`{near(entry.key, schemas)}")
+                privileges.error(entry.key, f"unknown schema `{entry.key}`{did_you_mean(entry.key, schemas)}")
             if (privilege := privileges.text(entry.key)) not in PRIVILEGES:
                 privileges.error(
                     entry.key, f"`{privilege}` is not a valid privilege; use one of {', '.join(PRIVILEGES)}"
@@ -247,5 +247,5 @@ def _check_mysql(configuration: Section, schemas: tuple[str, ...]) -> None:
         configuration.warning("schemas", f"`{unused[0]}` is not created, because no endpoint has `privileges` for it")
     properties = configuration.section("properties")
     packet = properties.number("max_allowed_packet")
-    if packet is not None and not 1 <= packet <= LARGEST_PACKET_MB:
-        properties.error("max_allowed_packet", f"{packet} is not between 1 and {LARGEST_PACKET_MB} MB")
+    if packet is not None and not 1 <= packet <= MAX_PACKET_MB:
+        properties.error("max_allowed_packet", f"{packet} is not between 1 and {MAX_PACKET_MB} MB")

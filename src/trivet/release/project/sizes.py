@@ -10,15 +10,15 @@ SIZE = re.compile(r"\d+[kKmMgG]?")
 _BYTES = re.compile(r"(?P<size>\d+)\s*(?P<unit>[kKmMgG])(?:i?[bB])?")
 
 
-def size_instead(size: str) -> str:
+def suggest_size(size: str) -> str:
     """Return a message suffix that suggests the correct spelling of a size."""
     match = _BYTES.fullmatch(size)
     return f"; write `{match['size']}{match['unit'].lower()}`" if match is not None else ", such as `250m`"
 
 
-def misread_by_php(value: str) -> str:
+def php_size_warning(value: str) -> str:
     """Return a warning for a size such as ``2GB``; empty for any other value."""
     match = _BYTES.fullmatch(value)
     if match is None or value[-1] not in "bB":
         return ""
-    return f"PHP reads `{value}` as {match['size']} bytes{size_instead(value)}"
+    return f"PHP reads `{value}` as {match['size']} bytes{suggest_size(value)}"

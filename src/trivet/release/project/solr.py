@@ -12,16 +12,16 @@ from pathlib import Path
 from typing import Any
 
 from trivet.release.project import keys
-from trivet.release.project.findings import near
+from trivet.release.project.findings import did_you_mean
 from trivet.release.project.section import Section
 
 DEFAULT_CORE = "collection1"
 BUILT_IN = "_default"
 ARCHIVE = "!archive "
-LARGEST_MIB = 32
+MAX_CONFIG_MIB = 32
 NAME = re.compile(r"(?!(admin|configsets|lib|filestore|userfiles)$)[A-Za-z0-9_][A-Za-z0-9_.-]{0,99}")
 """Valid core names. The excluded ones are Solr's own directories and URL paths."""
-OWN_PROPERTIES = ("name", "dataDir", "ulogDir", "instanceDir", "loadOnStartup", "transient")
+RESERVED_PROPERTIES = ("name", "dataDir", "ulogDir", "instanceDir", "loadOnStartup", "transient")
 
 
 @dataclass(frozen=True)
@@ -52,35 +52,35 @@ def read_cores(configuration: Section, repository: Path) -> dict[str, Core]:
     for pair in cores:
         if not NAME.fullmatch(pair.key):
             cores.error(pair.key, "is reserved or not a valid core name; use letters, digits, `_`, `.` and `-`")
-        by_name[pair.key] = _core(cores.section(pair.key), configuration.section("configsets"), repository)
+        by_name[pair.key] = _read_core(cores.section(pair.key), configuration.section("configsets"), repository)
     if by_name and configuration.has("core_config"):
         configuration.error("core_config", "cannot be used with `cores`; move it to the `conf_dir` of one core")
     if not by_name:
-        files = _files(configuration, "core_config", repository) if configuration.has("core_config") else {}
+        files = _archive_files(configuration, "core_config", repository) if configuration.has("core_config") else {}
         by_name[DEFAULT_CORE] = Core(f"{configuration.file}: {configuration.name()}", files)
     configsets = configuration.section("configsets")
     used = {core.configset for core in by_name.values()}
-    configsets.no_effect((pair.key for pair in configsets if pair.key not in used), "because no core uses it")
+    configsets.warn_no_effect((pair.key for pair in configsets if pair.key not in used), "because no core uses it")
     endpoints = configuration.section("endpoints")
     for pair in endpoints:
         endpoint = endpoints.section(pair.key)
-        endpoint.only(keys.SOLR_ENDPOINT)
+        endpoint.check_keys(keys.SOLR_ENDPOINT)
         if (core := endpoint.text("core", DEFAULT_CORE)) not in by_name:
-            endpoint.error("core", f"unknown core `{core}`{near(core, by_name)}")
+            endpoint.error("core", f"unknown core `{core}`{did_you_mean(core, by_name)}")
     if not list(endpoints) and len(by_name) > 1 and DEFAULT_CORE not in by_name:
         configuration.error("cores", "no endpoint uses these cores; add `endpoints`, each with its `core`")
     return by_name
 
 
-def core_of(configuration: Mapping[str, Any], endpoint: str) -> str:
+def endpoint_core(configuration: Mapping[str, Any], endpoint: str) -> str:
     """Return the core name for an endpoint of a validated service."""
     cores = [name for name in configuration.get("cores") or () if not name.startswith(".")]
     configured = ((configuration.get("endpoints") or {}).get(endpoint) or {}).get("core")
     return str(configured or (cores[0] if len(cores) == 1 else DEFAULT_CORE))
 
 
-def _core(core: Section, configsets: Section, repository: Path) -> Core:
-    core.only(keys.SOLR_CORE)
+def _read_core(core: Section, configsets: Section, repository: Path) -> Core:
+    core.check_keys(keys.SOLR_CORE)
     properties = {}
     for line in map(str.strip, core.text("core_properties").splitlines()):
         key, sign, value = map(str.strip, line.partition("="))
@@ -88,7 +88,7 @@ def _core(core: Section, configsets: Section, repository: Path) -> Core:
             continue
         if not sign:
             core.error("core_properties", f"`{line}` is not a valid property; write `name=value`")
-        elif key in OWN_PROPERTIES:
+        elif key in RESERVED_PROPERTIES:
             core.error("core_properties", f"`{key}` is set by Trivet; remove it")
         properties[key] = value
     # Each core gets a copy of its configset.
@@ -97,16 +97,16 @@ def _core(core: Section, configsets: Section, repository: Path) -> Core:
         if configset != BUILT_IN:
             core.warning("core_properties", "`configSet` has no effect when `conf_dir` is set; remove one of them")
         configset = ""
-        files = _files(core, "conf_dir", repository, properties.get("config"))
+        files = _archive_files(core, "conf_dir", repository, properties.get("config"))
     elif configsets.has(configset):
-        files = _files(configsets, configset, repository, properties.get("config"))
+        files = _archive_files(configsets, configset, repository, properties.get("config"))
     elif configset != BUILT_IN:
         known = [pair.key for pair in configsets]
-        core.error("core_properties", f"unknown configset `{configset}`{near(configset, known)}")
+        core.error("core_properties", f"unknown configset `{configset}`{did_you_mean(configset, known)}")
     return Core(f"{core.file}: {core.name()}", files, properties, configset)
 
 
-def _files(section: Section, key: str, repository: Path, main: str | None = None) -> dict[str, str]:
+def _archive_files(section: Section, key: str, repository: Path, main: str | None = None) -> dict[str, str]:
     """Return the files of ``!archive DIRECTORY``, a path relative to ``services.yaml``."""
     text, root, main = section.text(key), repository.resolve(), main or "solrconfig.xml"
     if not text.startswith(ARCHIVE):
@@ -127,6 +127,6 @@ def _files(section: Section, key: str, repository: Path, main: str | None = None
             key, f"{invalid_links[0].relative_to(root)} does not link to a file in the repository; commit a copy"
         )
         return {}
-    if sum(path.stat().st_size for path in paths) > LARGEST_MIB * 2**20:
-        section.error(key, f"{relative_path} is larger than {LARGEST_MIB} MiB; keep only configuration there")
+    if sum(path.stat().st_size for path in paths) > MAX_CONFIG_MIB * 2**20:
+        section.error(key, f"{relative_path} is larger than {MAX_CONFIG_MIB} MiB; keep only configuration there")
     return {str(path.relative_to(conf)): posixpath.normpath(path.relative_to(root)) for path in paths}

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from trivet.release.project import keys
-from trivet.release.project.findings import Report, near
-from trivet.release.project.reader import Leaf, Listing, Table, plain
+from trivet.release.project.findings import Report, did_you_mean
+from trivet.release.project.reader import Leaf, Listing, Table, to_plain
 from trivet.release.project.section import Section
 
 STAGES = ("global", "build", "deploy", "post-deploy")
@@ -99,44 +99,45 @@ def check_stages(table: Table | None, file: str, report: Report) -> None:
     if table is None:
         return
     top = Section(table, file, (), report)
-    top.only(keys.STAGES_FILE)
-    top.section("log").only(keys.LOGS)
+    top.check_keys(keys.STAGES_FILE)
+    top.section("log").check_keys(keys.LOGS)
     system = top.section("system")
-    system.only(keys.SYSTEM)
-    system.section("variables").only(keys.SYSTEM_VARIABLES)
+    system.check_keys(keys.SYSTEM)
+    system.section("variables").check_keys(keys.SYSTEM_VARIABLES)
     stages = top.section("stage")
     for pair in stages:
         if pair.key not in STAGES:
             stages.error(
-                pair.key, f"The stage {pair.key} is not allowed; use one of {', '.join(STAGES)}{near(pair.key, STAGES)}"
+                pair.key,
+                f"The stage {pair.key} is not allowed; use one of {', '.join(STAGES)}{did_you_mean(pair.key, STAGES)}",
             )
             continue
         stage = stages.section(pair.key)
         for entry in stage:
-            _check(stage, pair.key, entry.key, entry.value)
+            _check_variable(stage, pair.key, entry.key, entry.value)
 
 
-def _check(stage: Section, stage_name: str, name: str, value: Leaf | Listing | Table) -> None:
+def _check_variable(stage: Section, stage_name: str, name: str, value: Leaf | Listing | Table) -> None:
     variable = VARIABLES.get(name)
     subject = f"The {name} variable"
     if variable is None:
-        stage.error(name, f"{subject} is not allowed in configuration{near(name, VARIABLES)}")
+        stage.error(name, f"{subject} is not allowed in configuration{did_you_mean(name, VARIABLES)}")
     elif stage_name not in variable.stages:
         move = f"Move it to one of the possible stages: {', '.join(variable.stages)}."
         stage.error(name, f"{subject} is not supposed to be in stage {stage_name}. {move}")
     elif value.kind != variable.type:
         use = f"Use the following type: {variable.type}."
         stage.error(name, f"{subject} contains an invalid value of type {value.kind}. {use}")
-    elif (problem := _unfit(variable, plain(value))) is not None:
+    elif (problem := _value_error(variable, to_plain(value))) is not None:
         stage.error(name, f"{subject} contains an invalid value {problem}")
 
 
-def _unfit(variable: Variable, given: Any) -> str | None:
+def _value_error(variable: Variable, value: Any) -> str | None:
     """Return the end of the error message for a disallowed value, or None if the value is allowed."""
-    if variable.allowed and given not in variable.allowed:
+    if variable.allowed and value not in variable.allowed:
         options = ", ".join(option for option in variable.allowed if option)
-        return f"{given}. Use one of the available value options: {options}."
-    if variable.between is not None and not variable.between[0] <= given <= variable.between[1]:
+        return f"{value}. Use one of the available value options: {options}."
+    if variable.between is not None and not variable.between[0] <= value <= variable.between[1]:
         low, high = variable.between
-        return f"{given}. Use a value from {low} to {high}."
+        return f"{value}. Use a value from {low} to {high}."
     return None

@@ -11,15 +11,15 @@ from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from trivet.node.specs.magento import STATIC_AUTO, STATIC_ON_DEPLOY
-from trivet.release.project.composer import CONSTANT_TAG
-from trivet.release.project.findings import Report, near
-from trivet.release.project.keys import OWN, OWN_APPLICATION
+from trivet.release.project.findings import Report, did_you_mean
+from trivet.release.project.keys import TRIVET_APPLICATION, TRIVET_YAML
 from trivet.release.project.reader import Table
-from trivet.release.project.section import TRUTHS, Section, as_written
+from trivet.release.project.section import BOOLEAN_WORDS, Section, as_written
+from trivet.release.project.yaml_loader import CONSTANT_TAG
 from trivet.user_input import host, is_host
 
 FILE = ".trivet.yaml"
-HOLDS = ("auto", "always", "never")
+HOLD_MODES = ("auto", "always", "never")
 STATIC_MODES = (STATIC_AUTO, STATIC_ON_DEPLOY)
 STORE = re.compile(r"((store|website):)?[A-Za-z][A-Za-z0-9_]{0,31}")
 MANAGED = {"crypt": "run `trivet magento key ENV FILE`", "install": "Trivet keeps the installation date"}
@@ -27,7 +27,7 @@ MANAGED = {"crypt": "run `trivet magento key ENV FILE`", "install": "Trivet keep
 
 
 @dataclass(frozen=True)
-class Own:
+class TrivetSettings:
     """The settings of one application in ``.trivet.yaml``.
 
     Attributes:
@@ -54,39 +54,39 @@ class Own:
     @property
     def hold_command(self) -> str | None:
         """The ``hold`` command; None if ``hold`` is ``auto``, ``always`` or ``never``."""
-        return None if self.hold in HOLDS else self.hold
+        return None if self.hold in HOLD_MODES else self.hold
 
     def to_dict(self) -> dict[str, Any]:
         """Return a JSON-serializable dict."""
         return {**asdict(self), "warm_up": list(self.warm_up), "public": list(self.public)}
 
 
-def read_own(table: Table | None, applications: Sequence[str], report: Report) -> dict[str, Own]:
+def read_trivet_yaml(table: Table | None, applications: Sequence[str], report: Report) -> dict[str, TrivetSettings]:
     """Return the settings of each application, with defaults applied, and add problems to ``report``."""
-    settings = {name: Own() for name in applications}
+    settings = {name: TrivetSettings() for name in applications}
     if table is None:
         return settings
     top = Section(table, FILE, (), report)
-    top.only(OWN)
+    top.check_keys(TRIVET_YAML)
     section = top.section("applications")
     for pair in section:
         if pair.key not in settings:
-            section.error(pair.key, f"unknown application `{pair.key}`{near(pair.key, applications)}")
+            section.error(pair.key, f"unknown application `{pair.key}`{did_you_mean(pair.key, applications)}")
             continue
-        settings[pair.key] = _own(section.section(pair.key))
+        settings[pair.key] = _read_settings(section.section(pair.key))
     return settings
 
 
-def _own(section: Section) -> Own:
-    section.only(OWN_APPLICATION)
-    settings = Own(
-        health_page=section.text("health_page", Own.health_page),
-        warm_up=section.texts("warm_up", Own.warm_up),
-        hold=section.command("hold", Own.hold),
+def _read_settings(section: Section) -> TrivetSettings:
+    section.check_keys(TRIVET_APPLICATION)
+    settings = TrivetSettings(
+        health_page=section.text("health_page", TrivetSettings.health_page),
+        warm_up=section.texts("warm_up", TrivetSettings.warm_up),
+        hold=section.command("hold", TrivetSettings.hold),
         nodejs=section.text("nodejs"),
-        static=section.text("static", Own.static),
-        stores=_stores(section.section("stores")),
-        env=_env(section.section("env")),
+        static=section.text("static", TrivetSettings.static),
+        stores=_read_stores(section.section("stores")),
+        env=_read_env(section.section("env")),
         public=section.texts("public", ()),
     )
     for prefix in settings.public:
@@ -94,19 +94,20 @@ def _own(section: Section) -> Own:
             section.error("public", f"`{prefix}` must be the start of a path, such as `/media/import/feeds/`")
     if settings.static not in STATIC_MODES:
         section.error(
-            "static", f"`{settings.static}` must be {' or '.join(STATIC_MODES)}{near(settings.static, STATIC_MODES)}"
+            "static",
+            f"`{settings.static}` must be {' or '.join(STATIC_MODES)}{did_you_mean(settings.static, STATIC_MODES)}",
         )
     if not settings.health_page.startswith("/"):
         section.error("health_page", f"`{settings.health_page}` must be a path that starts with a slash")
     for page in settings.warm_up:
         if not page.startswith("/"):
             section.error("warm_up", f"`{page}` must be a path that starts with a slash")
-    if (problem := _wrong_hold(settings.hold)) is not None:
+    if (problem := _hold_error(settings.hold)) is not None:
         section.error("hold", problem)
     return settings
 
 
-def _stores(section: Section) -> dict[str, str]:
+def _read_stores(section: Section) -> dict[str, str]:
     stores = {}
     for pair in section:
         name, code = host(pair.key), section.text(pair.key)
@@ -119,7 +120,7 @@ def _stores(section: Section) -> dict[str, str]:
     return stores
 
 
-def _env(section: Section) -> dict[str, Any]:
+def _read_env(section: Section) -> dict[str, Any]:
     values = {}
     for pair in section:
         if pair.key in MANAGED:
@@ -133,18 +134,18 @@ def _env(section: Section) -> dict[str, Any]:
     return values
 
 
-def _wrong_hold(hold: str) -> str | None:
+def _hold_error(hold: str) -> str | None:
     """Return an error message for an invalid ``hold``, or None. A word close to a keyword counts as a typo."""
-    if hold in HOLDS:
+    if hold in HOLD_MODES:
         return None
     try:
         words = shlex.split(hold)
     except ValueError as error:
         return f"is not a valid command: {error}"
     if not words:
-        return f"is empty; use one of {', '.join(HOLDS)}, or a command"
-    boolean = TRUTHS.get(hold.strip().lower())
+        return f"is empty; use one of {', '.join(HOLD_MODES)}, or a command"
+    boolean = BOOLEAN_WORDS.get(hold.strip().lower())
     if boolean is not None:
-        return f"`{hold}` is not one of {', '.join(HOLDS)}; did you mean `{'always' if boolean else 'never'}`?"
-    hint = near(hold, HOLDS) if len(words) == 1 else ""
-    return f"`{hold}` is not one of {', '.join(HOLDS)}{hint}" if hint else None
+        return f"`{hold}` is not one of {', '.join(HOLD_MODES)}; did you mean `{'always' if boolean else 'never'}`?"
+    hint = did_you_mean(hold, HOLD_MODES) if len(words) == 1 else ""
+    return f"`{hold}` is not one of {', '.join(HOLD_MODES)}{hint}" if hint else None

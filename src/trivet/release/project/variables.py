@@ -19,17 +19,17 @@ NAME = re.compile(VARIABLE_NAME)
 
 def for_builds(variables: Mapping[str, str]) -> dict[str, str]:
     """Return the build variables, named as :class:`trivet.release.build.BuildSettings` expects."""
-    return _named(variables, BUILD)
+    return _with_prefix(variables, BUILD)
 
 
 def for_processes(variables: Mapping[str, str]) -> dict[str, str]:
     """Return the process environment variables, without their prefix."""
-    return _named(variables, ENVIRONMENT)
+    return _with_prefix(variables, ENVIRONMENT)
 
 
 def for_php(variables: Mapping[str, str]) -> dict[str, str]:
     """Return the PHP settings, without their prefix."""
-    return _named(variables, INI)
+    return _with_prefix(variables, INI)
 
 
 def for_code(variables: Mapping[str, str]) -> dict[str, str]:
@@ -37,5 +37,5 @@ def for_code(variables: Mapping[str, str]) -> dict[str, str]:
     return {name: value for name, value in variables.items() if not name.startswith((ENVIRONMENT, INI, BUILD))}
 
 
-def _named(variables: Mapping[str, str], prefix: str) -> dict[str, str]:
+def _with_prefix(variables: Mapping[str, str], prefix: str) -> dict[str, str]:
     return {name.removeprefix(prefix): value for name, value in variables.items() if name.startswith(prefix)}

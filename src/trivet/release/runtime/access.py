@@ -10,17 +10,17 @@ from typing import Any
 
 from trivet.errors import InputError
 from trivet.node.specs import rabbitmq, web
-from trivet.node.specs.contract import Port, SettingValues
 from trivet.node.specs.registry import BACKENDS
+from trivet.node.specs.service_spec import Port, SettingValues
 from trivet.release.project.application import Application, Relationship
 from trivet.release.project.check import Project
 from trivet.release.project.services import DATABASES, DEFAULT_SCHEMA, Service
-from trivet.release.project.solr import core_of
+from trivet.release.project.solr import endpoint_core
 
 HOST = "127.0.0.1"
 REPLICA_SUFFIXES = ("-slave", "-replica")
 """Suffixes that mark a relationship or endpoint as read-only."""
-LONGEST_NAME = 64
+MAX_DATABASE_NAME_LENGTH = 64
 _REDIS = ("redis", "redis-persistent", "valkey", "valkey-persistent")
 _CACHES = ("redis", "valkey")
 """The relationship names under which ece-tools looks for the cache."""
@@ -87,21 +87,21 @@ class ServiceAccess:
         return {**entry, "vhost": self.path} if self.scheme == "amqp" else entry
 
 
-Reach = Callable[[Relationship, Service], tuple[str, int]]
+ServiceLocator = Callable[[Relationship, Service], tuple[str, int]]
 """Returns the host and port of a relationship's service."""
 
 
-def on_node(terms: SettingValues) -> Reach:
+def local_proxy_locator(settings: SettingValues) -> ServiceLocator:
     """Return a locator that points every relationship to the node's local proxy."""
-    return lambda item, service: (HOST, terms[_port(item, service)])
+    return lambda item, service: (HOST, settings[_port(item, service)])
 
 
-def accesses(
+def resolve_relationships(
     project: Project,
     application: Application,
-    terms: SettingValues,
+    settings: SettingValues,
     logins: Mapping[tuple[str, str], Login],
-    reach: Reach | None = None,
+    locate: ServiceLocator | None = None,
     applications: Mapping[str, str] | None = None,
 ) -> dict[str, ServiceAccess]:
     """Return the connection details of an application's relationships, by name.
@@ -124,7 +124,9 @@ def accesses(
     addresses = applications or {}
     by_name: dict[str, ServiceAccess] = {}
     for item in application.relationships:
-        by_name[item.name] = _access(project, application, item, terms, logins, reach or on_node(terms), addresses)
+        by_name[item.name] = _resolve(
+            project, application, item, settings, logins, locate or local_proxy_locator(settings), addresses
+        )
     aliases = [(item, f"{item.name}-slave") for item in application.relationships]
     aliases += [
         (item, f"{name}-slave") for item in application.relationships if item.name in _CACHES for name in _CACHES
@@ -132,12 +134,14 @@ def accesses(
     if not any(f"{name}-session" in by_name for name in _CACHES):
         aliases += [(item, f"{item.name}-session") for item in application.relationships if item.name in _CACHES]
     for item, alias in aliases:
-        service = _service(project, item)
-        if service is None or _reads(item) or alias in by_name:
+        service = _find_service(project, item)
+        if service is None or _is_read_only(item) or alias in by_name:
             continue
-        if service.type in DATABASES or (service.type in _REDIS and not _keeps_sessions(item, service)):
+        if service.type in DATABASES or (service.type in _REDIS and not _stores_sessions(item, service)):
             aliased = replace(item, name=alias)
-            by_name[alias] = _access(project, application, aliased, terms, logins, reach or on_node(terms), addresses)
+            by_name[alias] = _resolve(
+                project, application, aliased, settings, logins, locate or local_proxy_locator(settings), addresses
+            )
     return by_name
 
 
@@ -148,12 +152,12 @@ def database_name(application: str, service: str, schema: str) -> str:
     """
     parts = [application, *([service] if service not in (*DATABASES, "database") else [])]
     name = re.sub(r"[^a-z0-9_]", "_", "_".join([*parts, *([schema] if schema != DEFAULT_SCHEMA else [])]).lower())
-    if len(name) > LONGEST_NAME:
+    if len(name) > MAX_DATABASE_NAME_LENGTH:
         raise InputError(f"the database name {name} for schema {schema} of {application} is too long")
     return name
 
 
-def rights_of(service: Service, endpoint: str) -> Mapping[str, str]:
+def endpoint_privileges(service: Service, endpoint: str) -> Mapping[str, str]:
     """Return a database endpoint's privileges by schema (Adobe's guide, services/mysql.md).
 
     Without ``endpoints``, the single endpoint ``mysql`` has ``admin`` on every schema.
@@ -164,59 +168,61 @@ def rights_of(service: Service, endpoint: str) -> Mapping[str, str]:
     return {str(schema): "admin" for schema in service.configuration.get("schemas") or [DEFAULT_SCHEMA]}
 
 
-def _access(
+def _resolve(
     project: Project,
     application: Application,
-    item: Relationship,
-    terms: SettingValues,
+    relationship: Relationship,
+    settings: SettingValues,
     logins: Mapping[tuple[str, str], Login],
-    reach: Reach,
+    locate: ServiceLocator,
     applications: Mapping[str, str],
 ) -> ServiceAccess:
-    service = _service(project, item)
+    service = _find_service(project, relationship)
     if service is None:
-        other = next((candidate for candidate in project.applications if candidate.name == item.service), None)
+        other = next((candidate for candidate in project.applications if candidate.name == relationship.service), None)
         if other is None:
-            raise InputError(f"relationship {item.name}: unknown service {item.service}", "trivet project check")
+            raise InputError(
+                f"relationship {relationship.name}: unknown service {relationship.service}", "trivet project check"
+            )
         label = f"{other.runtime}:{other.version}"
         host = applications.get(other.name, HOST)
-        return ServiceAccess(other.name, "http", label, "http", host, terms[web.NGINX_PORT])
+        return ServiceAccess(other.name, "http", label, "http", host, settings[web.NGINX_PORT])
     if service.type not in SCHEMES:
-        raise InputError(f"relationship {item.name}: {service.label} is not supported", "trivet project check")
-    login = logins.get((service.id, item.endpoint), Login())
-    host, port = reach(item, service)
+        raise InputError(f"relationship {relationship.name}: {service.label} is not supported", "trivet project check")
+    login = logins.get((service.id, relationship.endpoint), Login())
+    host, port = locate(relationship, service)
     return ServiceAccess(
         service=service.id,
-        endpoint=item.endpoint,
+        endpoint=relationship.endpoint,
         type=service.label,
         scheme=SCHEMES[service.type],
         host=host,
         port=port,
-        path=_path(application, item, service, terms),
+        path=_path(application, relationship, service, settings),
         username=login.username,
         password=login.password,
-        query={"is_master": not _reads(item)} if service.type in DATABASES else {},
+        query={"is_master": not _is_read_only(relationship)} if service.type in DATABASES else {},
     )
 
 
-def _service(project: Project, item: Relationship) -> Service | None:
+def _find_service(project: Project, item: Relationship) -> Service | None:
     return next((service for service in project.services if service.id == item.service), None)
 
 
-def _reads(item: Relationship) -> bool:
+def _is_read_only(item: Relationship) -> bool:
     return item.name.endswith(REPLICA_SUFFIXES) or item.endpoint.endswith(REPLICA_SUFFIXES)
 
 
-def _keeps_sessions(item: Relationship, service: Service) -> bool:
+def _stores_sessions(item: Relationship, service: Service) -> bool:
     return "session" in item.name or "session" in service.id or service.type.endswith("-persistent")
 
 
 def _port(item: Relationship, service: Service) -> Port:
     if service.type in DATABASES:
-        backend = "db_reader" if _reads(item) else "db_writer"
+        backend = "db_reader" if _is_read_only(item) else "db_writer"
     elif service.type in _REDIS:
-        instance = "session" if _keeps_sessions(item, service) else "cache"
-        backend = f"redis_{instance}_{'replica' if _reads(item) else 'primary'}"
+        instance = "session" if _stores_sessions(item, service) else "cache"
+        backend = f"redis_{instance}_{'replica' if _is_read_only(item) else 'primary'}"
     else:
         backend = "search" if service.type in _SEARCH else service.type
     port = BACKENDS[backend].local
@@ -224,13 +230,13 @@ def _port(item: Relationship, service: Service) -> Port:
     return port
 
 
-def _path(application: Application, item: Relationship, service: Service, terms: SettingValues) -> str | None:
+def _path(application: Application, item: Relationship, service: Service, settings: SettingValues) -> str | None:
     if service.type == "solr":
-        return f"solr/{core_of(service.configuration, item.endpoint)}"
+        return f"solr/{endpoint_core(service.configuration, item.endpoint)}"
     if service.type == "rabbitmq":
-        return terms[rabbitmq.VIRTUAL_HOST]
+        return settings[rabbitmq.VIRTUAL_HOST]
     if service.type not in DATABASES:
         return None
     endpoint = (service.configuration.get("endpoints") or {}).get(item.endpoint) or {}
-    schema = endpoint.get("default_schema") or next(iter(rights_of(service, item.endpoint)), DEFAULT_SCHEMA)
+    schema = endpoint.get("default_schema") or next(iter(endpoint_privileges(service, item.endpoint)), DEFAULT_SCHEMA)
     return database_name(application.name, service.id, str(schema))

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from trivet.errors import InputError
 
 
-def word(text: str) -> str:
+def quoted(text: str) -> str:
     """Quote a string; nginx still expands variables in it. Raises InputError for control characters."""
     if any(ord(character) < 32 or ord(character) == 127 for character in text):
         raise InputError(f"{text!r} contains a control character, which is not allowed in nginx configuration")
@@ -20,7 +20,7 @@ def literal(text: str) -> str:
     """Quote a string that must not contain variables. Raises InputError for ``$``, which nginx cannot escape."""
     if "$" in text:
         raise InputError(f"`{text}` contains `$`, which nginx interprets as a variable; remove it")
-    return word(text)
+    return quoted(text)
 
 
 def block(head: str, lines: Iterable[str]) -> list[str]:

@@ -20,20 +20,20 @@ SETTINGS, GENERATED = "settings", "generated"
 """Internal sources of per-release mounts: on the shared volume, and on each node's local disk."""
 SHARED = ("shared", "service")
 CONFIGURATION = "app/etc"
-FOLDERS = {"pub/static": "pub/static", "var/view_preprocessed": "var"}
+GENERATED_DIRECTORIES = {"pub/static": "pub/static", "var/view_preprocessed": "var"}
 """Maps each generated directory to the shared mount that the application must have for it."""
-SHOPS = re.compile(
+MAGENTO_PACKAGES = re.compile(
     r"(magento|mage-os)/(product-\w+-edition|magento-cloud-metapackage|magento2-base|magento2.*|mage.*os.*)"
 )
-MARKS = ("bin/magento", "composer.json")
+MAGENTO_MARKERS = ("bin/magento", "composer.json")
 """Files that identify a Magento project."""
 PACKAGE = "pkg:composer/magento/magento2-base@"
 ON_DEMAND = "SCD_ON_DEMAND"
-ON_DEMAND_SAID = re.compile(rf"^\s+{ON_DEMAND}\s*:\s*['\"]?(true|yes|on|1)\b", re.IGNORECASE | re.MULTILINE)
+ON_DEMAND_SETTING = re.compile(rf"^\s+{ON_DEMAND}\s*:\s*['\"]?(true|yes|on|1)\b", re.IGNORECASE | re.MULTILINE)
 
 
-def with_own_folders(
-    application: Application, files: Path, custom: Mapping[str, str], parts: Path | None = None
+def with_release_mounts(
+    application: Application, files: Path, custom: Mapping[str, str], sbom: Path | None = None
 ) -> Application:
     """Return the application with per-release mounts for its settings and generated files.
 
@@ -42,10 +42,10 @@ def with_own_folders(
         custom: The environment's variables.
         sbom: The release's SBOM; for releases from older Trivet versions it is the only evidence of Magento.
     """
-    if not runs_magento(application, files, parts):
+    if not runs_magento(application, files, sbom):
         return application
     shared = {mount.path: mount for mount in application.mounts if mount.source in SHARED}
-    generated = {} if _on_demand(application, files, custom) else FOLDERS
+    generated = {} if _is_scd_on_demand(application, files, custom) else GENERATED_DIRECTORIES
     candidates = (
         (CONFIGURATION, SETTINGS, CONFIGURATION),
         *((path, GENERATED, parent) for path, parent in generated.items()),
@@ -59,28 +59,28 @@ def with_own_folders(
     )
 
 
-def runs_magento(application: Application, files: Path, parts: Path | None) -> bool:
+def runs_magento(application: Application, files: Path, sbom: Path | None) -> bool:
     """Return whether an application is Magento. Takes the same arguments as :func:`with_release_mounts`."""
-    return is_magento(files / application.root.strip("/")) or _has_magento(parts)
+    return is_magento(files / application.root.strip("/")) or _sbom_lists_magento(sbom)
 
 
 def is_magento(folder: Path) -> bool:
     """Return whether a directory has ``bin/magento`` or a composer.json that requires Magento."""
-    console, packages = (folder / name for name in MARKS)
+    console, packages = (folder / name for name in MAGENTO_MARKERS)
     if console.is_file():
         return True
     try:
         required = json.loads(packages.read_text(encoding="utf-8-sig"))["require"]
-        return any(SHOPS.fullmatch(str(name).lower()) for name in required)
+        return any(MAGENTO_PACKAGES.fullmatch(str(name).lower()) for name in required)
     except (OSError, ValueError, KeyError, TypeError):
         return False
 
 
-def _has_magento(parts: Path | None) -> bool:
-    return parts is not None and parts.is_file() and PACKAGE in parts.read_text(encoding="utf-8")
+def _sbom_lists_magento(sbom: Path | None) -> bool:
+    return sbom is not None and sbom.is_file() and PACKAGE in sbom.read_text(encoding="utf-8")
 
 
-def _on_demand(application: Application, files: Path, custom: Mapping[str, str]) -> bool:
+def _is_scd_on_demand(application: Application, files: Path, custom: Mapping[str, str]) -> bool:
     """Return whether ``SCD_ON_DEMAND`` is enabled by a variable or in ``.magento.env.yaml``."""
     variables = {**application.environment, **custom}
     if any(str(variables.get(name, "")).lower() in ("1", "true") for name in (ON_DEMAND, f"env:{ON_DEMAND}")):
@@ -89,4 +89,4 @@ def _on_demand(application: Application, files: Path, custom: Mapping[str, str])
         text = (files / application.root.strip("/") / ".magento.env.yaml").read_text(encoding="utf-8", errors="replace")
     except OSError:
         return False
-    return ON_DEMAND_SAID.search(text) is not None
+    return ON_DEMAND_SETTING.search(text) is not None

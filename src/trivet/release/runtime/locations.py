@@ -15,12 +15,12 @@ from typing import Any
 
 from trivet.node.specs.application import BUILT
 from trivet.release.project.application import Application
-from trivet.release.project.patterns import Pattern, filled, pattern
-from trivet.release.runtime.paths import Places, mount_of
+from trivet.release.project.patterns import Pattern, convert_pattern, substitute_groups
+from trivet.release.runtime.paths import ReleasePaths, find_mount
 
 
 @dataclass(frozen=True)
-class Answers:
+class LocationSettings:
     """How a location or rule handles requests.
 
     Attributes:
@@ -50,7 +50,7 @@ class Rule:
     """The settings for paths that match a pattern."""
 
     pattern: Pattern
-    answers: Answers
+    answers: LocationSettings
 
 
 @dataclass(frozen=True)
@@ -72,64 +72,64 @@ class Area:
     built: str | None
     path: str
     document_root: str
-    answers: Answers
+    answers: LocationSettings
     rules: tuple[Rule, ...]
 
 
-def areas(application: Application, places: Places) -> tuple[Area, ...]:
+def build_areas(application: Application, paths: ReleasePaths) -> tuple[Area, ...]:
     """Return an application's areas, longest prefix first. Each mount below a location's root is a separate area.
 
     Raises:
         InputError: A root is outside the application.
     """
-    unsorted = [area for key in application.locations for area in _of_location(application, places, key)]
+    unsorted = [area for key in application.locations for area in _location_areas(application, paths, key)]
     return tuple(sorted(unsorted, key=lambda area: (len(area.prefix), not area.itself), reverse=True))
 
 
-def target(found: tuple[Area, ...], path: str) -> Area | None:
+def find_area(candidates: tuple[Area, ...], path: str) -> Area | None:
     """Return the area that serves a URL path."""
-    for area in found:
+    for area in candidates:
         if path.startswith(f"{area.prefix}/") or (area.itself and path == area.prefix):
             return area
     return None
 
 
-def _of_location(application: Application, places: Places, key: str) -> Iterator[Area]:
+def _location_areas(application: Application, paths: ReleasePaths, key: str) -> Iterator[Area]:
     config = application.locations[key]
     prefix = key.rstrip("/")
     itself = prefix == key
-    answers = _answers(config, Answers(), {})
+    answers = _merge_settings(config, LocationSettings(), {})
     rules = tuple(_rule(source, rule, answers) for source, rule in config.get("rules", {}).items())
     root = config.get("root")
     if root is None:
-        yield Area(prefix, itself, None, None, places.home, places.home, answers, rules)
+        yield Area(prefix, itself, None, None, paths.home, paths.home, answers, rules)
         return
     root = posixpath.normpath(str(root).strip("/") or ".")
-    document_root = _joined(places.home, root)
-    yield _area(application, places, root, prefix, itself, document_root, answers, rules)
+    document_root = _joined(paths.home, root)
+    yield _area(application, paths, root, prefix, itself, document_root, answers, rules)
     for mount in application.mounts:
         relative_path = posixpath.relpath(mount.path, root)
         url_path = f"{prefix}/{relative_path}"
-        if relative_path.split("/")[0] not in (".", "..") and _owner(application, url_path) == key:
-            yield _area(application, places, mount.path, url_path, True, document_root, answers, rules)
+        if relative_path.split("/")[0] not in (".", "..") and _owning_location(application, url_path) == key:
+            yield _area(application, paths, mount.path, url_path, True, document_root, answers, rules)
 
 
 def _area(
     application: Application,
-    places: Places,
+    paths: ReleasePaths,
     path: str,
     prefix: str,
     itself: bool,
     document_root: str,
-    answers: Answers,
+    answers: LocationSettings,
     rules: tuple[Rule, ...],
 ) -> Area:
-    folder = places.on_host(application, path)
-    built = _joined(places.release, f"{BUILT}/{path}") if mount_of(application, path) is not None else None
-    return Area(prefix, itself, folder, built, _joined(places.home, path), document_root, answers, rules)
+    folder = paths.on_host(application, path)
+    built = _joined(paths.release, f"{BUILT}/{path}") if find_mount(application, path) is not None else None
+    return Area(prefix, itself, folder, built, _joined(paths.home, path), document_root, answers, rules)
 
 
-def _owner(application: Application, path: str) -> str:
+def _owning_location(application: Application, path: str) -> str:
     """Return the key of the location that serves a URL path."""
     enclosing = [key for key in application.locations if f"{path}/".startswith(f"{key.rstrip('/')}/")]
     return max(enclosing, key=len, default="")
@@ -139,33 +139,35 @@ def _joined(folder: str, path: str) -> str:
     return posixpath.normpath(posixpath.join(folder, path))
 
 
-def _rule(written: str, given: Mapping[str, Any], base: Answers) -> Rule:
-    passthru = given.get("passthru")
-    converted = pattern(written, numbered=isinstance(passthru, str) and "$" in passthru)
-    return Rule(converted, _answers(given, base, converted.variables))
+def _rule(source: str, config: Mapping[str, Any], base: LocationSettings) -> Rule:
+    passthru = config.get("passthru")
+    converted = convert_pattern(source, numbered=isinstance(passthru, str) and "$" in passthru)
+    return Rule(converted, _merge_settings(config, base, converted.variables))
 
 
-def _answers(given: Mapping[str, Any], base: Answers, variables: Mapping[str, str]) -> Answers:
+def _merge_settings(
+    config: Mapping[str, Any], base: LocationSettings, variables: Mapping[str, str]
+) -> LocationSettings:
     """Apply the explicitly set keys on top of ``base``."""
-    passthru = given.get("passthru", base.passthru)
-    if isinstance(given.get("passthru"), str):
-        passthru = filled(given["passthru"], variables)
-    buffering = given.get("request_buffering") or {}
-    return Answers(
+    passthru = config.get("passthru", base.passthru)
+    if isinstance(config.get("passthru"), str):
+        passthru = substitute_groups(config["passthru"], variables)
+    buffering = config.get("request_buffering") or {}
+    return LocationSettings(
         passthru=passthru,
-        index=tuple(str(name) for name in given.get("index") or base.index),
-        expires=_expires(given["expires"]) if "expires" in given else base.expires,
-        scripts=bool(given.get("scripts", base.scripts)),
-        allow=bool(given.get("allow", base.allow)),
-        headers={name: str(value) for name, value in (given.get("headers") or base.headers).items()},
+        index=tuple(str(name) for name in config.get("index") or base.index),
+        expires=_expires(config["expires"]) if "expires" in config else base.expires,
+        scripts=bool(config.get("scripts", base.scripts)),
+        allow=bool(config.get("allow", base.allow)),
+        headers={name: str(value) for name, value in (config.get("headers") or base.headers).items()},
         buffered=buffering.get("enabled", base.buffered),
         largest_request=str(buffering.get("max_request_size", base.largest_request)),
     )
 
 
-def _expires(written: Any) -> str:
+def _expires(duration: Any) -> str:
     """Convert a duration for nginx's ``expires``, which does not accept milliseconds."""
-    text = str(written)
+    text = str(duration)
     if text.endswith("ms"):
         return f"{int(text[:-2]) // 1000}s"
     return "off" if text == "-1" else text

@@ -17,9 +17,9 @@ from xml.etree import ElementTree
 from trivet.errors import InputError
 from trivet.model.package_sources import DATABASE_SOURCE, preset_has_series
 from trivet.node.specs.application import BUILT
-from trivet.node.specs.contract import SettingValues, Switch
 from trivet.node.specs.database import SERIES
 from trivet.node.specs.debian import RELEASES
+from trivet.node.specs.service_spec import SettingValues, Switch
 from trivet.release.project.shop.versions import ALLOW_UNLISTED
 
 PROVIDER = r"Magento\Framework\DB\Adapter\SqlVersionProvider"
@@ -43,7 +43,7 @@ PATCH_RELEASES = range(100)
 
 
 @dataclass(frozen=True, slots=True)
-class Taken:
+class AcceptedDatabases:
     """The database versions that Magento accepts.
 
     Attributes:
@@ -55,31 +55,37 @@ class Taken:
     replaced: bool = False
 
 
-def check_built(release: Path, terms: SettingValues, where: str) -> None:
+def check_database_support(release: Path, settings: SettingValues, environment_name: str) -> None:
     """Raise InputError if a built release is a Magento that would reject the environment's MariaDB.
 
     Args:
         release: Directory with the built code, including ``vendor`` and ``app``.
         environment_name: Used in the error message.
     """
-    if (error := refusal(databases_of(release), terms[SERIES], where)) is not None:
+    if (error := database_error(accepted_databases(release), settings[SERIES], environment_name)) is not None:
         raise error
 
 
-def refusal(taken: Taken | None, series: str, where: str, supported: Sequence[str] = ()) -> InputError | None:
+def database_error(
+    accepted: AcceptedDatabases | None, series: str, environment_name: str, supported: Sequence[str] = ()
+) -> InputError | None:
     """Return the error for a Magento that would reject a MariaDB series, or None.
 
     Args:
         supported: The series that the vendor supports, if known.
     """
-    if taken is None or taken.replaced or any(_fits(pattern, series) for pattern in taken.patterns.values()):
+    if (
+        accepted is None
+        or accepted.replaced
+        or any(_matches(pattern, series) for pattern in accepted.patterns.values())
+    ):
         return None
     other_series = f"set `{SERIES.name}` and `{DATABASE_SOURCE}`"
     if hosts := [item.version for item in RELEASES.values() if supported and preset_has_series(supported[-1], item)]:
         settings = f'`{SERIES.name}: "{supported[-1]}"` and `{DATABASE_SOURCE}: mariadb`'
         other_series = f"use Debian {' or '.join(hosts)} with {settings}"
     return InputError(
-        f"this Magento accepts only {', '.join(taken.patterns)}, but {where} has MariaDB {series}",
+        f"this Magento accepts only {', '.join(accepted.patterns)}, but {environment_name} has MariaDB {series}",
         f"set `{ALLOW_UNLISTED}: true` in the inventory to run on {series} without the vendor's support; or, before"
         f" the first converge, {other_series} (docs/how-to/magento.md#mariadb)",
     )
@@ -93,33 +99,33 @@ def allows_unlisted(variables: Mapping[str, object]) -> bool:
         raise InputError(str(error)) from error
 
 
-def databases_before_build(repository: Path, supported: Sequence[str]) -> Taken | None:
+def databases_before_build(repository: Path, supported: Sequence[str]) -> AcceptedDatabases | None:
     """Return the accepted databases of an unbuilt repository. Without ``vendor/``, assume the ``supported`` series."""
     if any((repository / base).is_dir() for base in BASES):
-        return databases_of(repository)
+        return accepted_databases(repository)
     if not supported:
         return None
     listed = {f"MariaDB {series}": rf"^{re.escape(series)}\." for series in supported}
-    from_modules = _read(repository, repository / ETC) or Taken({})
-    return Taken({**listed, **from_modules.patterns}, from_modules.replaced)
+    from_modules = _read(repository, repository / ETC) or AcceptedDatabases({})
+    return AcceptedDatabases({**listed, **from_modules.patterns}, from_modules.replaced)
 
 
-def databases_of(release: Path) -> Taken | None:
+def accepted_databases(release: Path) -> AcceptedDatabases | None:
     """Return the databases that a release accepts; None if it is not Magento or defines no patterns."""
     etc = next((path for path in _etc_folders(release) if (path / "di.xml").is_file()), None)
     return _read(release, etc) if etc is not None else None
 
 
-def _read(release: Path, etc: Path) -> Taken | None:
-    disabled = _disabled(etc)
+def _read(release: Path, etc: Path) -> AcceptedDatabases | None:
+    disabled = _disabled_modules(etc)
     patterns: dict[str, str | None] = {}
     replaced = False
-    for path in [*sorted(etc.glob("*di.xml")), *sorted(etc.glob("*/*di.xml")), *_of_modules(release)]:
-        if (root := _tree(path)) is None or _module(path) in disabled:
+    for path in [*sorted(etc.glob("*di.xml")), *sorted(etc.glob("*/*di.xml")), *_module_di_files(release)]:
+        if (root := _parse_di(path)) is None or _module_name(path) in disabled:
             continue
-        replaced = replaced or _replaces(root)
+        replaced = replaced or _overrides_check(root)
         patterns |= _patterns(root)
-    return Taken(patterns, replaced) if patterns or replaced else None
+    return AcceptedDatabases(patterns, replaced) if patterns or replaced else None
 
 
 def _etc_folders(release: Path) -> Iterator[Path]:
@@ -129,7 +135,7 @@ def _etc_folders(release: Path) -> Iterator[Path]:
     yield from (release / base / ETC for base in BASES)
 
 
-def _of_modules(release: Path) -> Iterator[Path]:
+def _module_di_files(release: Path) -> Iterator[Path]:
     """Yield the ``etc/di.xml`` of each module in ``app/code`` or loaded by Composer."""
     folders = sorted(path.parent for path in release.glob("app/code/*/*/registration.php"))
     autoload_file = release / AUTOLOADED
@@ -147,7 +153,7 @@ def _of_modules(release: Path) -> Iterator[Path]:
             yield from sorted(folder.glob("*/etc/di.xml"))
 
 
-def _tree(path: Path) -> ElementTree.Element | None:
+def _parse_di(path: Path) -> ElementTree.Element | None:
     """Parse a di.xml; return None if it is invalid or does not mention the version check."""
     try:
         content = path.read_bytes()
@@ -160,21 +166,21 @@ def _patterns(root: ElementTree.Element) -> dict[str, str | None]:
     return {
         item.get("name", ""): _text(item)
         for kind in root.iter("type")
-        if _names(kind, "name")
+        if _refers_to_provider(kind, "name")
         for argument in kind.iterfind("arguments/argument")
         if argument.get("name") == ARGUMENT
         for item in argument.iterfind("item")
     }
 
 
-def _replaces(root: ElementTree.Element) -> bool:
+def _overrides_check(root: ElementTree.Element) -> bool:
     """Return whether the file defines a preference or plugin for the version check."""
-    return any(_names(item, "for") for item in root.iter("preference")) or any(
-        _names(kind, "name") and kind.find("plugin") is not None for kind in root.iter("type")
+    return any(_refers_to_provider(item, "for") for item in root.iter("preference")) or any(
+        _refers_to_provider(kind, "name") and kind.find("plugin") is not None for kind in root.iter("type")
     )
 
 
-def _names(item: ElementTree.Element, attribute: str) -> bool:
+def _refers_to_provider(item: ElementTree.Element, attribute: str) -> bool:
     return item.get(attribute, "").strip().lstrip("\\") == PROVIDER
 
 
@@ -184,7 +190,7 @@ def _text(item: ElementTree.Element) -> str | None:
     return (item.text or "").strip() if kind == "string" else None
 
 
-def _fits(pattern: str | None, mariadb: str) -> bool:
+def _matches(pattern: str | None, mariadb: str) -> bool:
     """Return whether any patch release of a series matches. A pattern that cannot be evaluated counts as a match."""
     if pattern is None:
         return True
@@ -195,13 +201,13 @@ def _fits(pattern: str | None, mariadb: str) -> bool:
         return True
 
 
-def _disabled(etc: Path) -> frozenset[str]:
+def _disabled_modules(etc: Path) -> frozenset[str]:
     """Return the names of the modules that ``config.php`` disables."""
     path = etc / "config.php"
     return frozenset(DISABLED.findall(path.read_text(encoding="utf-8", errors="replace")) if path.is_file() else ())
 
 
-def _module(di: Path) -> str | None:
+def _module_name(di: Path) -> str | None:
     """Return the name of the module that a di.xml belongs to."""
     try:
         return next((item.get("name") for item in ElementTree.parse(di.parent / "module.xml").iter("module")), None)

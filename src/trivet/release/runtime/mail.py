@@ -16,7 +16,7 @@ SUBMISSION_PORT = 587
 """The default relay port (RFC 6409)."""
 
 
-def relay_of(variables: Mapping[str, Any]) -> tuple[str, int] | None:
+def relay_address(variables: Mapping[str, Any]) -> tuple[str, int] | None:
     """Return the relay's host and port; None if none is set or only Ansible can evaluate it."""
     host, port = str(variables.get(RELAY) or ""), str(variables.get(PORT, SUBMISSION_PORT))
     return (host, int(port)) if host and "{" not in host and port.isdecimal() else None

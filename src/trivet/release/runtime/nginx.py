@@ -19,9 +19,9 @@ from functools import cache, partial
 from trivet.node.specs.web import HEADER_BUFFER_KIB
 from trivet.release.project.application import Application
 from trivet.release.runtime import private
-from trivet.release.runtime.directives import block, literal, word
-from trivet.release.runtime.locations import Answers, Area, Rule, areas, target
-from trivet.release.runtime.paths import Places
+from trivet.release.runtime.directives import block, literal, quoted
+from trivet.release.runtime.locations import Area, LocationSettings, Rule, build_areas, find_area
+from trivet.release.runtime.paths import ReleasePaths
 
 HIDDEN = r"/\.(?!well-known(?:/|\z))"
 """Dotfiles are never served or executed, regardless of any rule."""
@@ -52,7 +52,7 @@ PARAMETERS = (
 )
 
 
-def server(application: Application, places: Places, protection: private.Protection | None = None) -> str:
+def render_server(application: Application, paths: ReleasePaths, protection: private.Protection | None = None) -> str:
     """Return an application's directives for a ``server`` block. Pass ``protection`` for Magento.
 
     The ``http`` block must define ``$trivet_https`` (``on`` or empty). ``fastcgi_read_timeout``,
@@ -61,17 +61,17 @@ def server(application: Application, places: Places, protection: private.Protect
     Raises:
         InputError: A root is outside the application, or a value cannot be expressed in nginx syntax.
     """
-    return "\n".join([*_Server(application, places, protection).lines(), ""])
+    return "\n".join([*_Server(application, paths, protection).lines(), ""])
 
 
 class _Server:
-    def __init__(self, application: Application, places: Places, protection: private.Protection | None) -> None:
+    def __init__(self, application: Application, paths: ReleasePaths, protection: private.Protection | None) -> None:
         self._protection = protection
         self._php = application.runtime == "php"
-        self._home = places.home
-        self._socket = places.socket
-        self._areas = areas(application, places)
-        self._target = cache(partial(target, self._areas))
+        self._home = paths.home
+        self._socket = paths.socket
+        self._areas = build_areas(application, paths)
+        self._target = cache(partial(find_area, self._areas))
         self._named: dict[tuple[str, ...], str] = {}
 
     def lines(self) -> list[str]:
@@ -80,7 +80,7 @@ class _Server:
         return [
             *(self._fastcgi() if self._php else self._http()),
             "",
-            *block(f"location ~ {word(HIDDEN)}", ["return 404;"]),
+            *block(f"location ~ {quoted(HIDDEN)}", ["return 404;"]),
             *(self._protection.lines(self._areas, self._home) if self._protection else []),
             *settings,
             # Paths that match no location.
@@ -93,7 +93,7 @@ class _Server:
         status = [
             "if ($server_addr != 127.0.0.1) { return 404; }",
             "access_log off;",
-            *_set(self._home, "$uri", "$uri", ""),
+            *_set_script_variables(self._home, "$uri", "$uri", ""),
             f"fastcgi_pass unix:{self._socket};",
         ]
         return [
@@ -126,139 +126,141 @@ class _Server:
 
     def _area(self, area: Area) -> list[str]:
         file = "/.*" if area.itself is False else "(?:/.*)?"
-        head = f"location ~ {word(f'(?s)^{re.escape(area.prefix)}(?<trivet_file>{file})' + chr(92) + 'z')}"
+        head = f"location ~ {quoted(f'(?s)^{re.escape(area.prefix)}(?<trivet_file>{file})' + chr(92) + 'z')}"
         if area.folder is None:
             # A location without a root has no static files.
             bodies = [block(self._rule_head(rule), self._fallback(area, rule.answers)) for rule in area.rules]
-            return block(head, [*_joined(bodies), *block('location ~ "^"', self._fallback(area, area.answers))])
-        rules = [block(self._rule_head(rule), self._answers(area, rule.answers)) for rule in area.rules]
+            return block(head, [*_flatten(bodies), *block('location ~ "^"', self._fallback(area, area.answers))])
+        rules = [block(self._rule_head(rule), self._handlers(area, rule.answers)) for rule in area.rules]
         lines = [
             f"root {literal(area.folder)};",
             # Do not follow the application's symlinks to files of other owners.
             f"disable_symlinks if_not_owner from={literal(area.folder)};",
-            *_joined(rules),
-            *self._answers(area, area.answers),
+            *_flatten(rules),
+            *self._handlers(area, area.answers),
         ]
         return block(head, lines)
 
     @staticmethod
     def _rule_head(rule: Rule) -> str:
-        return f"location ~ {word(rule.pattern.text)}"
+        return f"location ~ {quoted(rule.pattern.text)}"
 
-    def _answers(self, area: Area, answers: Answers) -> list[str]:
+    def _handlers(self, area: Area, settings: LocationSettings) -> list[str]:
         """Return the nested locations for scripts, directories and files, in that order."""
-        limit = [f"client_max_body_size {answers.largest_request};"] if answers.largest_request else []
+        limit = [f"client_max_body_size {settings.largest_request};"] if settings.largest_request else []
         lines = [*limit]
-        if answers.scripts and self._php:
+        if settings.scripts and self._php:
             name = (
                 rf"(?s)^(?<trivet_script>{re.escape(area.prefix)}(?<trivet_file>/.*?[^/]\.php))(?<trivet_info>/.*)?\z"
             )
-            lines += block(f"location ~ {word(name)}", self._script(area, answers))
-        if answers.index:
-            lines += block(f"location ~ {word('/' + chr(92) + 'z')}", self._folder(area, answers))
-        return [*lines, *block('location ~ "^"', self._file(area, answers))]
+            lines += block(f"location ~ {quoted(name)}", self._script(area, settings))
+        if settings.index:
+            lines += block(f"location ~ {quoted('/' + chr(92) + 'z')}", self._directory(area, settings))
+        return [*lines, *block('location ~ "^"', self._file(area, settings))]
 
-    def _script(self, area: Area, answers: Answers) -> list[str]:
+    def _script(self, area: Area, settings: LocationSettings) -> list[str]:
         return [
-            f"try_files $trivet_file {self._jump(area, answers)};",
-            *self._run(area.document_root, "$trivet_script", f"{area.path}$trivet_file", "$trivet_info", answers),
+            f"try_files $trivet_file {self._try_files_fallback(area, settings)};",
+            *self._pass_to_php(
+                area.document_root, "$trivet_script", f"{area.path}$trivet_file", "$trivet_info", settings
+            ),
         ]
 
-    def _folder(self, area: Area, answers: Answers) -> list[str]:
+    def _directory(self, area: Area, settings: LocationSettings) -> list[str]:
         """Rewrite a directory request to the first index file that exists."""
         tests = [
-            f"if (-f {word(f'{area.folder}${{trivet_file}}{_plain(name)}')}) "
-            f'{{ rewrite "(?s)^(.*)\\\\z" {word(f"$1{_plain(name)}")} last; }}'
-            for name in answers.index
+            f"if (-f {quoted(f'{area.folder}${{trivet_file}}{_escape(name)}')}) "
+            f'{{ rewrite "(?s)^(.*)\\\\z" {quoted(f"$1{_escape(name)}")} last; }}'
+            for name in settings.index
         ]
-        return [*tests, *self._fallback(area, answers)]
+        return [*tests, *self._fallback(area, settings)]
 
-    def _file(self, area: Area, answers: Answers) -> list[str]:
+    def _file(self, area: Area, settings: LocationSettings) -> list[str]:
         # Redirect a directory with an index file to its URL with a trailing slash, so that relative links work.
         lines = [
-            f"if (-f {word(f'{area.folder}${{trivet_file}}/{_plain(name)}')}) "
+            f"if (-f {quoted(f'{area.folder}${{trivet_file}}/{_escape(name)}')}) "
             '{ rewrite "(?s)^(.*)\\\\z" "$1/" permanent; }'
-            for name in answers.index
+            for name in settings.index
         ]
         if lines:
             lines.insert(0, "absolute_redirect off;")
-        if not answers.allow:
-            return [*lines, *self._fallback(area, answers)]
-        jump = self._jump(area, answers)
+        if not settings.allow:
+            return [*lines, *self._fallback(area, settings)]
+        jump = self._try_files_fallback(area, settings)
         if area.built is not None:
             # ece-tools symlinks the files that the build saved for a mount; those links resolve only in the namespace.
-            body = [f"root {literal(area.built)};", *self._static(answers), f"try_files $trivet_file {jump};"]
-            jump = self._name(body)
-        return [*lines, *self._static(answers), f"try_files $trivet_file {jump};"]
+            body = [f"root {literal(area.built)};", *self._static(settings), f"try_files $trivet_file {jump};"]
+            jump = self._named_location(body)
+        return [*lines, *self._static(settings), f"try_files $trivet_file {jump};"]
 
-    def _static(self, answers: Answers) -> list[str]:
-        headers = [f"add_header {literal(name)} {literal(value)};" for name, value in answers.headers.items()]
+    def _static(self, settings: LocationSettings) -> list[str]:
+        headers = [f"add_header {literal(name)} {literal(value)};" for name, value in settings.headers.items()]
         if self._protection:
             # Browsers apply every Content-Security-Policy header, but only the first X-Content-Type-Options.
-            custom = {name.lower() for name in answers.headers} - {"content-security-policy"}
+            custom = {name.lower() for name in settings.headers} - {"content-security-policy"}
             headers += [
                 f"add_header {name} {value};" for name, value in private.HEADERS.items() if name.lower() not in custom
             ]
-        return [f"expires {answers.expires};", *headers, "gzip_static on;"]
+        return [f"expires {settings.expires};", *headers, "gzip_static on;"]
 
-    def _jump(self, area: Area, answers: Answers) -> str:
+    def _try_files_fallback(self, area: Area, settings: LocationSettings) -> str:
         """Return the last argument of ``try_files``."""
-        if answers.passthru is False:
+        if settings.passthru is False:
             return "=404"
-        return self._name(self._fallback(area, answers))
+        return self._named_location(self._fallback(area, settings))
 
-    def _name(self, body: list[str]) -> str:
+    def _named_location(self, body: list[str]) -> str:
         return self._named.setdefault(tuple(body), f"@trivet-{len(self._named) + 1}")
 
-    def _fallback(self, area: Area, answers: Answers) -> list[str]:
+    def _fallback(self, area: Area, settings: LocationSettings) -> list[str]:
         """Return the directives that handle a missing or denied file."""
-        passthru = answers.passthru
+        passthru = settings.passthru
         if passthru is False:
-            return ["return 404;" if answers.allow else "return 403;"]
+            return ["return 404;" if settings.allow else "return 403;"]
         if not self._php:
-            return self._proxied(passthru, answers)
+            return self._proxied(passthru, settings)
         path = f"{area.prefix}/index.php" if passthru is True else str(passthru)
         if "$" in path or "?" in path or not path.endswith(".php"):
-            return [f"rewrite ^ {word(path)} last;"]
+            return [f"rewrite ^ {quoted(path)} last;"]
         script_area = self._target(path) or area
-        return self._run(
-            script_area.document_root, path, script_area.path + path.removeprefix(script_area.prefix), "", answers
+        return self._pass_to_php(
+            script_area.document_root, path, script_area.path + path.removeprefix(script_area.prefix), "", settings
         )
 
-    def _run(self, root: str, name: str, file: str, info: str, answers: Answers) -> list[str]:
+    def _pass_to_php(self, root: str, name: str, file: str, info: str, settings: LocationSettings) -> list[str]:
         return [
             *([private.GET_GUARD] if self._protection and name.endswith(private.GET) else []),
-            *_set(root, name, file, info),
-            *([f"client_max_body_size {answers.largest_request};"] if answers.largest_request else []),
-            *_buffering("fastcgi", answers),
+            *_set_script_variables(root, name, file, info),
+            *([f"client_max_body_size {settings.largest_request};"] if settings.largest_request else []),
+            *_buffering("fastcgi", settings),
             f"fastcgi_pass unix:{self._socket};",
         ]
 
-    def _proxied(self, passthru: str | bool, answers: Answers) -> list[str]:
-        rewritten = [f"rewrite ^ {word(passthru)} break;"] if isinstance(passthru, str) else []
-        return [*rewritten, *_buffering("proxy", answers), f"proxy_pass http://unix:{self._socket}:;"]
+    def _proxied(self, passthru: str | bool, settings: LocationSettings) -> list[str]:
+        rewritten = [f"rewrite ^ {quoted(passthru)} break;"] if isinstance(passthru, str) else []
+        return [*rewritten, *_buffering("proxy", settings), f"proxy_pass http://unix:{self._socket}:;"]
 
 
-def _set(root: str, name: str, file: str, info: str) -> list[str]:
+def _set_script_variables(root: str, name: str, file: str, info: str) -> list[str]:
     """Set the per-script variables that the shared FastCGI parameters refer to."""
     return [
-        f"set $trivet_document_root {word(root)};",
-        f"set $trivet_script_name {word(name)};",
-        f"set $trivet_script_file {word(file)};",
-        f"set $trivet_path_info {word(info)};",
+        f"set $trivet_document_root {quoted(root)};",
+        f"set $trivet_script_name {quoted(name)};",
+        f"set $trivet_script_file {quoted(file)};",
+        f"set $trivet_path_info {quoted(info)};",
     ]
 
 
-def _buffering(kind: str, answers: Answers) -> list[str]:
-    if answers.buffered is None:
+def _buffering(kind: str, settings: LocationSettings) -> list[str]:
+    if settings.buffered is None:
         return []
-    return [f"{kind}_request_buffering {'on' if answers.buffered else 'off'};"]
+    return [f"{kind}_request_buffering {'on' if settings.buffered else 'off'};"]
 
 
-def _plain(name: str) -> str:
+def _escape(name: str) -> str:
     """Escape an index file name, without adding quotes."""
     return literal(name)[1:-1]
 
 
-def _joined(blocks: list[list[str]]) -> list[str]:
+def _flatten(blocks: list[list[str]]) -> list[str]:
     return [line for lines in blocks for line in lines]

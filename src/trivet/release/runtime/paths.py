@@ -14,7 +14,7 @@ HOME = "/app"
 
 
 @dataclass(frozen=True)
-class Places:
+class ReleasePaths:
     """The absolute paths of a release on a node.
 
     Attributes:
@@ -46,15 +46,15 @@ class Places:
             "generated": self.generated,
             "settings": self.settings,
         }
-        return _below(folders.get(mount.source, self.local), mount.source_path)
+        return _safe_join(folders.get(mount.source, self.local), mount.source_path)
 
     def on_host(self, application: Application, path: str) -> str:
         """Translate an application-relative path to a host path, following mounts. Raises InputError if it escapes."""
         path = posixpath.normpath(path or ".")
-        mount = mount_of(application, path)
+        mount = find_mount(application, path)
         if mount is None:
-            return _below(self.release, path)
-        return _below(self.source(mount), posixpath.relpath(path, mount.path))
+            return _safe_join(self.release, path)
+        return _safe_join(self.source(mount), posixpath.relpath(path, mount.path))
 
 
 @dataclass(frozen=True)
@@ -65,23 +65,23 @@ class BindMount:
     target: str
 
 
-def mounts(application: Application, places: Places) -> tuple[BindMount, ...]:
+def bind_mounts(application: Application, paths: ReleasePaths) -> tuple[BindMount, ...]:
     """Return an application's bind mounts, parents first. Raises InputError if a path escapes its directory."""
     return tuple(
-        BindMount(places.source(mount), _below(places.home, mount.path))
+        BindMount(paths.source(mount), _safe_join(paths.home, mount.path))
         for mount in sorted(application.mounts, key=lambda mount: mount.path.split("/"))
     )
 
 
-def mount_of(application: Application, path: str) -> Mount | None:
+def find_mount(application: Application, path: str) -> Mount | None:
     """Return the innermost mount that contains a path; None if the path is part of the release."""
     while path and path not in application.mounts_by_path:
         path = path.rpartition("/")[0]
     return application.mounts_by_path.get(path)
 
 
-def _below(folder: str, path: str) -> str:
-    joined = posixpath.normpath(posixpath.join(folder, path))
-    if joined != folder and not joined.startswith(f"{folder.rstrip('/')}/"):
-        raise InputError(f"{path} is outside {folder}", "trivet project check shows which key is wrong")
+def _safe_join(directory: str, path: str) -> str:
+    joined = posixpath.normpath(posixpath.join(directory, path))
+    if joined != directory and not joined.startswith(f"{directory.rstrip('/')}/"):
+        raise InputError(f"{path} is outside {directory}", "trivet project check shows which key is wrong")
     return joined

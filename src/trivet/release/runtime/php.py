@@ -9,7 +9,7 @@ from collections.abc import Mapping
 
 from trivet.errors import InputError
 from trivet.release.project.application import Application
-from trivet.release.runtime.paths import HOME, Places
+from trivet.release.runtime.paths import HOME, ReleasePaths
 
 LOGS = "/var/log/trivet-app"
 """Directory of the per-application slow logs; created by the systemd unit."""
@@ -21,8 +21,8 @@ BLACKLIST = re.compile(
 _PLAIN = re.compile(r"-?\d+[KMGkmg]?|[A-Za-z]\w*")
 
 
-def pool(
-    application: Application, places: Places, *, user: str, master_file: str, pool_file: str, spare: bool = True
+def render_pool(
+    application: Application, paths: ReleasePaths, *, user: str, master_file: str, pool_file: str, spare: bool = True
 ) -> str:
     """Return the configuration of a PHP-FPM master with one pool. It runs under systemd and logs to syslog.
 
@@ -34,7 +34,7 @@ def pool(
     """
     lines = [
         "[global]",
-        f"pid = {posixpath.splitext(places.socket)[0]}.pid",
+        f"pid = {posixpath.splitext(paths.socket)[0]}.pid",
         "error_log = syslog",
         f"syslog.ident = trivet-app-{application.name}",
         "log_limit = 8192",
@@ -46,12 +46,12 @@ def pool(
         f"[{application.name}]",
         f"user = {user}",
         f"group = {user}",
-        f"listen = {places.socket}",
+        f"listen = {paths.socket}",
         f"listen.owner = {user}",
         "listen.group = www-data",
         "listen.mode = 0660",
         "listen.backlog = 1024",
-        f"chdir = {places.home}",
+        f"chdir = {paths.home}",
         "pm.status_path = /fpm-status",
         "ping.path = /fpm-ping",
         f"slowlog = {LOGS}/{application.name}-slow.log",
@@ -65,7 +65,7 @@ def pool(
     return "\n".join([*lines, ""])
 
 
-def ini(application: Application, php_ini: str | None, extra: Mapping[str, str]) -> str:
+def render_ini(application: Application, php_ini: str | None, extra: Mapping[str, str]) -> str:
     """Return an application's PHP settings, for both PHP-FPM and the command line.
 
     Args:
@@ -84,11 +84,11 @@ def ini(application: Application, php_ini: str | None, extra: Mapping[str, str])
     if not settings:
         return text
     # Start a new section, or the settings would fall into the last section of the project's file.
-    lines = ["[PHP]", *(f"{name} = {_value(name, value)}" for name, value in settings.items()), ""]
+    lines = ["[PHP]", *(f"{name} = {_format_value(name, value)}" for name, value in settings.items()), ""]
     return "\n".join([*([text.rstrip("\r\n")] if text else []), *lines])
 
 
-def _value(name: str, value: str) -> str:
+def _format_value(name: str, value: str) -> str:
     if not re.fullmatch(r"[A-Za-z_][\w.-]*", name):
         raise InputError(f"`{name}` is not a valid PHP setting name")
     if re.search(r"[\x00-\x1f\x7f]", value) or "${" in value:

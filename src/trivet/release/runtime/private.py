@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from trivet.release.runtime.directives import block, word
+from trivet.release.runtime.directives import block, quoted
 from trivet.release.runtime.locations import Area
 
 MEDIA = "pub/media"
@@ -52,7 +52,7 @@ class Protection:
 
     def _pattern(self, path: str) -> str:
         exempt = f"(?!{'|'.join(map(re.escape, self.public))})" if self.public else ""
-        return word(f"(?s)^{exempt}(?i){path}")
+        return quoted(f"(?s)^{exempt}(?i){path}")
 
 
 def _prefixes(areas: Sequence[Area], folder: str) -> Iterator[str]:

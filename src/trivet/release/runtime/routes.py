@@ -14,9 +14,9 @@ from dataclasses import dataclass
 from urllib.parse import quote
 
 from trivet.release.project.check import Project
-from trivet.release.project.patterns import filled, pattern
-from trivet.release.project.routes import PathRedirect, Route, resolved, with_host
-from trivet.release.runtime.directives import block, literal, word
+from trivet.release.project.patterns import convert_pattern, substitute_groups
+from trivet.release.project.routes import PathRedirect, Route, normalize_url, resolve_routes
+from trivet.release.runtime.directives import block, literal, quoted
 
 _URL = re.compile(r"(?P<scheme>https?)://(?P<host>[^/]+)(?P<path>/.*)?")
 
@@ -35,11 +35,11 @@ class Upstream:
     application: str
 
 
-def concrete(project: Project, domains: Sequence[str], environment: str) -> tuple[Route, ...]:
+def environment_routes(project: Project, domains: Sequence[str], environment: str) -> tuple[Route, ...]:
     """Return a project's routes with the environment's domains (primary first) filled in, unless they already are."""
     if not any("{" in route.url for route in project.routes):
         return project.routes
-    return tuple(resolved(project.routes, domains, environment))
+    return tuple(resolve_routes(project.routes, domains, environment))
 
 
 def host_names(routes: Iterable[Route]) -> tuple[str, ...]:
@@ -58,7 +58,7 @@ def upstreams(routes: Iterable[Route]) -> tuple[Upstream, ...]:
     return tuple(sorted(unique, key=lambda item: _order(item.host, item.path)))
 
 
-def redirects(routes: Sequence[Route], domains: Sequence[str]) -> str:
+def render_redirects(routes: Sequence[Route], domains: Sequence[str]) -> str:
     """Return the redirect directives of resolved routes, for a ``server`` block.
 
     Only requests with HAProxy's ``X-Forwarded-Proto`` header are redirected, so health checks and local requests reach
@@ -71,18 +71,18 @@ def redirects(routes: Sequence[Route], domains: Sequence[str]) -> str:
         InputError: A target cannot be expressed in nginx syntax.
     """
     ordered = sorted(routes, key=lambda route: _order(_part(route.url, "host"), _part(route.url, "path")))
-    while ordered and not _redirecting(ordered[-1]):
+    while ordered and not _has_redirects(ordered[-1]):
         ordered.pop()
     if not ordered:
         return ""
     renderer = _Redirects(domains)
     lines = ['set $trivet_url "$http_x_forwarded_proto://$host$request_uri";']
     for route in ordered:
-        lines += renderer.of(route)
+        lines += renderer.render_route(route)
     return "\n".join([*lines, *renderer.locations, ""])
 
 
-def _redirecting(route: Route) -> bool:
+def _has_redirects(route: Route) -> bool:
     return route.type == "redirect" or bool(route.redirects)
 
 
@@ -92,49 +92,51 @@ class _Redirects:
         self._names: dict[tuple[int, str], str] = {}
         self.locations: list[str] = []
 
-    def of(self, route: Route) -> list[str]:
-        start = _start(route.url)
+    def render_route(self, route: Route) -> list[str]:
+        start = _origin_pattern(route.url)
         prefix = _part(route.url, "path").rstrip("/")
         if route.type == "redirect":
             condition = rf"(?s)^{start}{re.escape(prefix)}(?<trivet_rest>(?:[/?].*)?)\z"
-            return self._line("$trivet_url", condition, f"{_slashless(self._to(route.to))}$trivet_rest", 301, "")
+            return self._line(
+                "$trivet_url", condition, f"{_without_trailing_slash(self._target(route.to))}$trivet_rest", 301, ""
+            )
         exact = sorted(
             (item for item in route.redirects if not item.regexp), key=lambda item: (item.prefix, -len(item.path))
         )
         by_regexp = [item for item in route.redirects if item.regexp]
-        lines = [line for item in (*exact, *by_regexp) for line in self._of_path(start, item)]
+        lines = [line for item in (*exact, *by_regexp) for line in self._render_path(start, item)]
         # Stop less specific routes from matching. `break` would also skip the server's later `set` directives.
         route_pattern = rf"^{start}{re.escape(prefix)}(?:[/?]|\z)"
-        return [*lines, f'if ($trivet_url ~ {word(route_pattern)}) {{ set $trivet_url ""; }}']
+        return [*lines, f'if ($trivet_url ~ {quoted(route_pattern)}) {{ set $trivet_url ""; }}']
 
-    def _of_path(self, start: str, item: PathRedirect) -> list[str]:
-        to = self._to(item.to)
+    def _render_path(self, start: str, item: PathRedirect) -> list[str]:
+        to = self._target(item.to)
         if item.regexp:
-            converted = pattern(_ascii(item.path), numbered=True)
+            converted = convert_pattern(_percent_encode(item.path), numbered=True)
             # Match the raw path: a decoded one could inject line breaks into the response header.
-            origin_pattern = word(f"^{start}(?<trivet_sent>[^?]*)")
+            origin_pattern = quoted(f"^{start}(?<trivet_sent>[^?]*)")
             lines = [
                 'set $trivet_path "";',
                 f"if ($trivet_url ~ {origin_pattern}) {{ set $trivet_path $trivet_sent; }}",
             ]
-            target = f"{filled(to, converted.variables)}$is_args$args"
+            target = f"{substitute_groups(to, converted.variables)}$is_args$args"
             condition = rf"(?!\A\z)(?:{converted.text})"
             return [*lines, *self._line("$trivet_path", condition, target, item.code, item.expires)]
-        path = re.escape(_ascii(item.path.rstrip("/") if item.prefix else item.path))
+        path = re.escape(_percent_encode(item.path.rstrip("/") if item.prefix else item.path))
         if not item.prefix:
             condition = rf"^{start}{path}(?<trivet_rest>(?:\?.*)?)\z"
             rest = "$trivet_rest" if item.append_suffix else ""
-            return self._line("$trivet_url", condition, f"{_checked(to)}{rest}", item.code, item.expires)
+            return self._line("$trivet_url", condition, f"{_require_literal(to)}{rest}", item.code, item.expires)
         condition = rf"^{start}{path}(?<trivet_rest>(?:[/?].*)?)\z"
-        target = f"{_slashless(to)}$trivet_rest" if item.append_suffix else _checked(to)
+        target = f"{_without_trailing_slash(to)}$trivet_rest" if item.append_suffix else _require_literal(to)
         return self._line("$trivet_url", condition, target, item.code, item.expires)
 
-    def _to(self, to: str) -> str:
-        return _ascii(with_host(to.replace("{default}", self._default)))
+    def _target(self, to: str) -> str:
+        return _percent_encode(normalize_url(to.replace("{default}", self._default)))
 
-    def _line(self, variable: str, test: str, to: str, code: int, expires: str) -> list[str]:
+    def _line(self, variable: str, condition: str, to: str, code: int, expires: str) -> list[str]:
         name = self._location(code, "off" if expires in ("", "-1") else expires)
-        return [f"if ({variable} ~ {word(test)}) {{ set $trivet_to {word(to)}; rewrite ^ {name} last; }}"]
+        return [f"if ({variable} ~ {quoted(condition)}) {{ set $trivet_to {quoted(to)}; rewrite ^ {name} last; }}"]
 
     def _location(self, code: int, expires: str) -> str:
         """Return the internal location that sends a redirect; ``expires`` can only vary by location."""
@@ -146,26 +148,26 @@ class _Redirects:
         return self._names[key]
 
 
-def _checked(to: str) -> str:
+def _require_literal(to: str) -> str:
     return literal(to) and to
 
 
-def _slashless(to: str) -> str:
-    return _checked(to).removesuffix("/")
+def _without_trailing_slash(to: str) -> str:
+    return _require_literal(to).removesuffix("/")
 
 
-def _ascii(text: str) -> str:
+def _percent_encode(text: str) -> str:
     """Percent-encode non-ASCII characters, as browsers do."""
     return "".join(character if character.isascii() else quote(character) for character in text)
 
 
-def _start(url: str) -> str:
+def _origin_pattern(url: str) -> str:
     """Return the pattern for a route's scheme and host."""
     host = re.escape(_part(url, "host"))
     return f"{_part(url, 'scheme')}://{host.replace(chr(92) + '*', '[^/]+')}"
 
 
-def parts(url: str) -> tuple[str, str, str]:
+def split_url(url: str) -> tuple[str, str, str]:
     """Return the scheme, host and path of a route URL."""
     return _part(url, "scheme"), _part(url, "host"), _part(url, "path")
 

@@ -21,14 +21,14 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from trivet.node.specs.web import HEADER_BUFFER_KIB
 from trivet.release.project.routes import Cache, Route
-from trivet.release.runtime.directives import block, literal, word
-from trivet.release.runtime.routes import parts
+from trivet.release.runtime.directives import block, literal, quoted
+from trivet.release.runtime.routes import split_url
 
-UPSTREAM = "trivet_"
+UPSTREAM_PREFIX = "trivet_"
 """Prefix of the nginx upstream names that the agent writes for the applications."""
 FIRST_ADDRESS = 2
 """First host number in 127.0.0.0/8; 127.0.0.1 is reserved for the services."""
-PASSED = (
+PROXY_DIRECTIVES = (
     "proxy_http_version 1.1;",
     "proxy_set_header Host $http_host;",
     'proxy_set_header Connection "";',
@@ -53,7 +53,7 @@ def addresses(applications: Iterable[str]) -> dict[str, str]:
     return {name: f"127.0.0.{number}" for number, name in enumerate(applications, FIRST_ADDRESS)}
 
 
-def sites(routes: Iterable[Route], applications: Sequence[str], release: str) -> Mapping[str, str]:
+def render_sites(routes: Iterable[Route], applications: Sequence[str], release: str) -> Mapping[str, str]:
     """Return ``server`` directives, by host, for each host that uses caching, SSI or a secondary application.
 
     Args:
@@ -67,35 +67,35 @@ def sites(routes: Iterable[Route], applications: Sequence[str], release: str) ->
     hosts: dict[str, dict[str, Route]] = {}
     for route in routes:
         if route.type == "upstream":
-            scheme, host, path = parts(route.url)
+            scheme, host, path = split_url(route.url)
             by_path = hosts.setdefault(host, {})
             if scheme == "https" or path not in by_path:
                 by_path[path] = route
     return {
-        host: _site(by_path, applications, release)
+        host: _render_site(by_path, applications, release)
         for host, by_path in hosts.items()
         if any(route.cache or route.includes or route.upstream in applications[1:] for route in by_path.values())
     }
 
 
-def _site(below: Mapping[str, Route], applications: Sequence[str], release: str) -> str:
+def _render_site(by_path: Mapping[str, Route], applications: Sequence[str], release: str) -> str:
     head: list[str] = []
     locations: list[str] = []
-    for number, path in enumerate(sorted(below, key=len, reverse=True)):
-        route = below[path]
+    for number, path in enumerate(sorted(by_path, key=len, reverse=True)):
+        route = by_path[path]
         lines = ["ssi on;"] if route.includes else []
         if route.cache is not None:
-            head += _choice(route.cache, number)
-            lines += _kept(route.cache, number, release)
+            head += _cookie_directives(route.cache, number)
+            lines += _cache_directives(route.cache, number, release)
         prefix = rf"^{re.escape(path.rstrip('/'))}(?:/|\z)"
         name = route.upstream if route.upstream in applications else applications[0]
-        locations += block(f"location ~ {word(prefix)}", [*lines, f"proxy_pass http://{UPSTREAM}{name};"])
-    if "/" not in below:
-        locations += block("location /", [f"proxy_pass http://{UPSTREAM}{applications[0]};"])
-    return "\n".join([*PASSED, *head, *locations, ""])
+        locations += block(f"location ~ {quoted(prefix)}", [*lines, f"proxy_pass http://{UPSTREAM_PREFIX}{name};"])
+    if "/" not in by_path:
+        locations += block("location /", [f"proxy_pass http://{UPSTREAM_PREFIX}{applications[0]};"])
+    return "\n".join([*PROXY_DIRECTIVES, *head, *locations, ""])
 
 
-def _choice(cache: Cache, number: int) -> list[str]:
+def _cookie_directives(cache: Cache, number: int) -> list[str]:
     """Return the directives that decide whether a request is cacheable and which cookies are in its key."""
     zone, cookies = f"$trivet_zone_{number}", f"$trivet_cookies_{number}"
     lines = [f"set {zone} $trivet_keeps;", f'set {cookies} "";']
@@ -104,15 +104,15 @@ def _choice(cache: Cache, number: int) -> list[str]:
     for name in cache.cookies:
         if len(name) > 2 and name.startswith("/") and name.endswith("/"):
             # A pattern may match several cookies, so key on the whole header. That is safe but caches more variants.
-            lines.append(f"if ($http_cookie ~ {word(_in_header(name[1:-1]))}) {{ set {cookies} $http_cookie; }}")
+            lines.append(f"if ($http_cookie ~ {quoted(_header_pattern(name[1:-1]))}) {{ set {cookies} $http_cookie; }}")
     for name in cache.cookies:
         if not name.startswith("/"):
             test = rf"(?:^|;)\s*{re.escape(name)}=([^;]*)"
-            lines.append(f'if ($http_cookie ~ {word(test)}) {{ set {cookies} "{cookies};$1"; }}')
+            lines.append(f'if ($http_cookie ~ {quoted(test)}) {{ set {cookies} "{cookies};$1"; }}')
     return lines
 
 
-def _in_header(expression: str) -> str:
+def _header_pattern(expression: str) -> str:
     """Convert a cookie name pattern to one for the whole header. It may match too much, but never too little."""
     if not _SIMPLE.fullmatch(expression):
         return "."
@@ -121,7 +121,7 @@ def _in_header(expression: str) -> str:
     return f"{start}{expression.removeprefix('^').removesuffix('$')}{end}"
 
 
-def _kept(cache: Cache, number: int, release: str) -> list[str]:
+def _cache_directives(cache: Cache, number: int, release: str) -> list[str]:
     names: Sequence[str] = [name.lower().replace("-", "_") for name in cache.headers]
     key = "|".join(
         [
@@ -135,7 +135,7 @@ def _kept(cache: Cache, number: int, release: str) -> list[str]:
     )
     return [
         f"proxy_cache $trivet_zone_{number};",
-        f"proxy_cache_key {word(key)};",
+        f"proxy_cache_key {quoted(key)};",
         *([f"proxy_cache_valid {cache.default_ttl_seconds}s;"] if cache.default_ttl_seconds else []),
         "proxy_cache_revalidate on;",
         f"add_header {literal('X-Cache')} $trivet_kept always;",

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from trivet.release.project.routes import Route
-from trivet.release.project.shop.stores import hosts_of
+from trivet.release.project.shop.stores import resolve_store_hosts
 from trivet.release.runtime.directives import literal
 
 
@@ -18,7 +18,9 @@ def directives(stores: Mapping[str, str], routes: Sequence[Route]) -> list[str]:
     for configured_host, store in stores.items():
         kind, _, code = store.rpartition(":")
         values = f"set $trivet_run_code {literal(code)}; set $trivet_run_type {literal(kind or 'store')};"
-        lines += [f"if ($host = {literal(host)}) {{ {values} }}" for host in hosts_of(configured_host, routes)]
+        lines += [
+            f"if ($host = {literal(host)}) {{ {values} }}" for host in resolve_store_hosts(configured_host, routes)
+        ]
     return [
         *lines,
         "fastcgi_param MAGE_RUN_CODE $trivet_run_code if_not_empty;",

@@ -15,19 +15,19 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.release.project.application import LARGEST_VARIABLE_BYTES, Application
+from trivet.release.project.application import MAX_VARIABLE_BYTES, Application
 from trivet.release.project.check import Project
 from trivet.release.project.routes import Route
 from trivet.release.project.variables import for_code, for_processes
 from trivet.release.runtime.access import ServiceAccess
-from trivet.release.runtime.paths import HOME, mount_of
-from trivet.release.runtime.routes import concrete
+from trivet.release.runtime.paths import HOME, find_mount
+from trivet.release.runtime.routes import environment_routes
 from trivet.user_input import PROCESS_VARIABLE_NAME
 
 PREFIXES = ("MAGENTO_CLOUD_", "PLATFORM_")
 
 
-def variables(
+def process_variables(
     project: Project,
     application: Application,
     *,
@@ -63,13 +63,13 @@ def variables(
         "BRANCH": environment,
         "DOCUMENT_ROOT": document_root(application),
         "ENVIRONMENT": environment,
-        "LOCKS_DIR": locks(application),
+        "LOCKS_DIR": locks_directory(application),
         "PROJECT": project_id,
         "PROJECT_ENTROPY": entropy,
         "RELATIONSHIPS": _encoded(
             {name: [access.to_dict(f"{project_id}-{environment}")] for name, access in services.items()}
         ),
-        "ROUTES": _encoded(_routes(concrete(project, domains, environment))),
+        "ROUTES": _encoded(_routes(environment_routes(project, domains, environment))),
         "SMTP_HOST": smtp_host,
         "TREE_ID": tree,
         "VARIABLES": _encoded(for_code(custom)),
@@ -80,7 +80,7 @@ def variables(
         **{f"{prefix}{name}": value for prefix in PREFIXES for name, value in platform.items()},
     }
     for name, value in merged.items():
-        _check(name, value)
+        _check_variable(name, value)
     return merged
 
 
@@ -90,20 +90,20 @@ def document_root(application: Application) -> str:
     return posixpath.normpath(posixpath.join(HOME, root))
 
 
-def locks(application: Application) -> str:
+def locks_directory(application: Application) -> str:
     """Return the directory for Magento's file locks: on ``var`` if that is shared, so that locks span all nodes."""
-    mount = mount_of(application, "var/locks")
+    mount = find_mount(application, "var/locks")
     return f"{HOME}/var/locks" if mount is not None and mount.source in ("shared", "service") else "/tmp/locks"
 
 
-def _check(name: str, value: str) -> None:
+def _check_variable(name: str, value: str) -> None:
     if not re.fullmatch(PROCESS_VARIABLE_NAME, name):
         raise InputError(f"`{name}` is not a valid variable name: use letters, digits and _")
     if "\0" in value:
         raise InputError(f"variable {name} must not contain a null byte")
     size = len(name.encode()) + len(value.encode()) + 2
-    if size > LARGEST_VARIABLE_BYTES:
-        raise InputError(f"variable {name} is {size} bytes; the kernel's limit is {LARGEST_VARIABLE_BYTES}")
+    if size > MAX_VARIABLE_BYTES:
+        raise InputError(f"variable {name} is {size} bytes; the kernel's limit is {MAX_VARIABLE_BYTES}")
 
 
 def _encoded(data: Any) -> str:

@@ -6,18 +6,18 @@ from __future__ import annotations
 from trivet.changes.rollout.service_hooks import NodeContext, ServiceHooks
 from trivet.errors import RemoteError
 
-SECONDS = 150.0
+STOP_TIMEOUT_SECONDS = 150.0
 
 
-def step_aside(on: NodeContext) -> None:
+def stop_backup(context: NodeContext) -> None:
     """Stop a backup running on this node. Another node repeats it and reuses what was already uploaded."""
     try:
-        stopped = on.agent("backup", "stop", timeout=SECONDS)["stopped"]
+        stopped = context.agent("backup", "stop", timeout=STOP_TIMEOUT_SECONDS)["stopped"]
     except RemoteError as error:
-        on.tell(f"backup: {error.message}")
+        context.tell(f"backup: {error.message}")
         return
     if stopped:
-        on.tell("stopped the running backup; another node will take it over")
+        context.tell("stopped the running backup; another node will take it over")
 
 
-HOOKS = ServiceHooks(drain=step_aside)
+HOOKS = ServiceHooks(drain=stop_backup)

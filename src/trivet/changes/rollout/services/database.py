@@ -16,73 +16,77 @@ from trivet.node.specs.database import SERIES
 # This plus IN_FLIGHT_SECONDS must stay below the time limit of a hold.
 APPLIED_SECONDS = 3.0
 CLIENTS = ClientCommands("database")
-NOTE_SECONDS = 8.0
-MOVES = 3
-LOOKS, LOOK_SECONDS = 6, 0.2
+RECORD_CLIENTS_SECONDS = 8.0
+MAX_SWITCHOVERS = 3
+POLLS, POLL_SECONDS = 6, 0.2
 """Number and interval of the proxy checks after a switchover."""
 
 
-def hand_over(on: NodeContext) -> None:
+def switch_over(context: NodeContext) -> None:
     """Switch the writer over if it is on this node. Otherwise check that no reader would be disrupted."""
-    if on.every_agent("proxy", "states")[on.node.name]["writer"] == on.node.name:
-        on.tell("switching over the database writer")
-        _move(on)
+    if context.every_agent("proxy", "states")[context.node.name]["writer"] == context.node.name:
+        context.tell("switching over the database writer")
+        _move_writer(context)
     else:
-        on.watched(CLIENTS)
+        context.wait_for_idle_clients(CLIENTS)
 
 
-def note_clients(on: NodeContext) -> None:
+def record_clients(context: NodeContext) -> None:
     """Have the other nodes record their clients now, which shortens the watch when they are updated."""
-    on.nodes.at_once(lambda node: on.nodes.asked(node, CLIENTS.watch(0), NOTE_SECONDS), on.others)
+    context.nodes.in_parallel(
+        lambda node: context.nodes.run_agent(node, CLIENTS.watch(0), RECORD_CLIENTS_SECONDS), context.others
+    )
 
 
-def _move(on: NodeContext) -> None:
+def _move_writer(context: NodeContext) -> None:
     """Repeat the switchover until the proxies keep the new writer.
 
     The proxies share a stick table. An update sent just before the switchover can arrive just after it and revert all
     of them to the old writer. This happens with HAProxy 2.6 under very low load.
     """
-    for _ in range(MOVES):
-        on.uncut(CLIENTS, lambda newest: on.held(WRITER_BACKEND, lambda: _applied(on), CLIENTS, newest))
-        if not (reverted := _gone_back(on)):
+    for _ in range(MAX_SWITCHOVERS):
+        context.switch_over_safely(
+            CLIENTS, lambda newest: context.held(WRITER_BACKEND, lambda: _wait_until_applied(context), CLIENTS, newest)
+        )
+        if not (reverted := _reverted_proxies(context)):
             return
-        on.tell(f"{reverted} reverted to {on.node.name} as the writer; repeating the switchover")
+        context.tell(f"{reverted} reverted to {context.node.name} as the writer; repeating the switchover")
     raise ChangeHalted(
-        f"the proxies reverted to {on.node.name} as the writer {MOVES} times; the node is unchanged",
-        on.status_command,
+        f"the proxies reverted to {context.node.name} as the writer {MAX_SWITCHOVERS} times; the node is unchanged",
+        context.status_command,
     )
 
 
-def _gone_back(on: NodeContext) -> str:
+def _reverted_proxies(context: NodeContext) -> str:
     """Poll briefly and return the names of the nodes whose proxy writes to this node again, if any."""
-    for _ in range(LOOKS):
-        states = on.every_agent("proxy", "states")
-        if reverted := [name for name, state in states.items() if state["writer"] == on.node.name]:
+    for _ in range(POLLS):
+        states = context.every_agent("proxy", "states")
+        if reverted := [name for name, state in states.items() if state["writer"] == context.node.name]:
             return " and ".join(reverted)
-        time.sleep(LOOK_SECONDS)
+        time.sleep(POLL_SECONDS)
     return ""
 
 
-def _applied(on: NodeContext) -> str:
+def _wait_until_applied(context: NodeContext) -> str:
     """Wait until all other nodes have applied this node's commits, and return them as writer candidates."""
-    last_commit = on.agent("database", "status")["last_committed"]
+    last_commit = context.agent("database", "status")["last_committed"]
     arguments = ("database", "applied", str(last_commit), "--wait", str(APPLIED_SECONDS))
-    responses = on.nodes.agents(on.others, *arguments, timeout=APPLIED_SECONDS + 15)
+    responses = context.nodes.agents(context.others, *arguments, timeout=APPLIED_SECONDS + 15)
     if lagging := [name for name, response in responses.items() if not response["applied"]]:
         raise ChangeHalted(
-            f"{' and '.join(lagging)} did not apply the commits of {on.node.name} within {APPLIED_SECONDS:.0f} s",
-            on.status_command,
+            f"{' and '.join(lagging)} did not apply the commits of {context.node.name} within {APPLIED_SECONDS:.0f} s",
+            context.status_command,
         )
     return ",".join(responses)
 
 
-def use_everywhere(on: NodeContext) -> None:
+def allow_all_writers(context: NodeContext) -> None:
     """Make every node eligible as the writer again on all proxies."""
-    all_nodes = ",".join(node.name for node in on.environment.nodes)
-    on.answering_agents("proxy", "release", WRITER_BACKEND, "--ready", all_nodes)
+    all_nodes = ",".join(node.name for node in context.environment.nodes)
+    context.reachable_agents("proxy", "release", WRITER_BACKEND, "--ready", all_nodes)
 
 
-def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
+def check_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
     """Refuse a series that the new release cannot install, and explain how a newer server joins older ones.
 
     Source: MariaDB's documentation, "Upgrading Galera Cluster".
@@ -103,11 +107,11 @@ def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
 
 HOOKS = ServiceHooks(
     sessions=("database",),
-    hand_over=hand_over,
+    hand_over=switch_over,
     drained_in=(WRITER_BACKEND, "db_reader"),
     let_go=lambda context: context.let_go(CLIENTS),
     used_in=("db_reader",),
-    used=use_everywhere,
-    look_ahead=note_clients,
-    judge_upgrade=judge_upgrade,
+    used=allow_all_writers,
+    look_ahead=record_clients,
+    judge_upgrade=check_upgrade,
 )

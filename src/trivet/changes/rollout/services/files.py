@@ -7,12 +7,12 @@ from trivet.changes.rollout.service_hooks import NodeContext, ServiceHooks
 from trivet.errors import RemoteError
 
 
-def heal(on: NodeContext) -> None:
+def heal(context: NodeContext) -> None:
     """Start healing the volume without waiting for the next crawl. The health check reports when it is done."""
     try:
-        on.agent("files", "heal", "--timeout", "0", timeout=90)
+        context.agent("files", "heal", "--timeout", "0", timeout=90)
     except RemoteError as error:
-        on.tell(f"files: {error.message}")
+        context.tell(f"files: {error.message}")
 
 
 HOOKS = ServiceHooks(catch_up=heal)

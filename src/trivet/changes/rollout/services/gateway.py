@@ -12,7 +12,7 @@ from concurrent.futures import Future
 from contextlib import suppress
 from functools import partial
 
-from trivet.changes.rollout.background import meanwhile
+from trivet.changes.rollout.background import run_in_background
 from trivet.changes.rollout.service_hooks import ServiceHooks
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.machines.remote import Nodes
@@ -36,11 +36,11 @@ def reload_proxy(nodes: Nodes, node: Node) -> None:
 class GatewayMove:
     """Moves an environment's gateway addresses. ``owner`` is recorded with every forwarding rule and release."""
 
-    def __init__(self, nodes: Nodes, owner: str, tell: Callable[[str], None]) -> None:
+    def __init__(self, nodes: Nodes, owner: str, log: Callable[[str], None]) -> None:
         self._nodes = nodes
         self._owner = owner
-        self._tell = tell
-        self._ending: dict[str, list[Future[None]]] = {}
+        self._log = log
+        self._cleanups: dict[str, list[Future[None]]] = {}
 
     def next_holder(self, node: Node) -> Node:
         """Return the next node in ring order, which takes over this node's addresses."""
@@ -95,7 +95,7 @@ class GatewayMove:
         Raises:
             ChangeHalted: the address did not move.
         """
-        self._tell(f"moving {address} from {old.name} to {new.name}")
+        self._log(f"moving {address} from {old.name} to {new.name}")
         # Use sessions to avoid starting an agent for each of about a dozen commands.
         with self._nodes.sessions(self._nodes.environment.nodes, "gateway"):
             self._move(address, old, new)
@@ -105,13 +105,13 @@ class GatewayMove:
         agent = self._nodes.agent
         try:
             agent(new, "gateway", "allow", address)
-            agent(old, "gateway", "forward", address, new.address, *self._owned())
+            agent(old, "gateway", "forward", address, new.address, *self._owner_arguments())
             reload_proxy(self._nodes, old)
-            self._wait_ended(address, old)
+            self._wait_for_connections(address, old)
             for other in others:
                 agent(other, "gateway", "release", address, "--owner", self._owner)
         except RemoteError as error:
-            self._take_back(address, old, new, others)
+            self._undo_move(address, old, new, others)
             raise ChangeHalted(f"gateway address {address} stays on {old.name}: {error.message}") from error
         try:
             agent(old, "gateway", "release", address, "--owner", self._owner)
@@ -123,16 +123,16 @@ class GatewayMove:
             moved = time.monotonic()
             self._allow(address, [old, *others])
         # Remove the forwarding rule on time, even if the runner is waiting for something else.
-        cleanup = meanwhile(partial(self._end, old, address, moved + ANNOUNCED_SECONDS))
-        self._ending.setdefault(old.name, []).append(cleanup)
+        cleanup = run_in_background(partial(self._end_forwarding, old, address, moved + ANNOUNCED_SECONDS))
+        self._cleanups.setdefault(old.name, []).append(cleanup)
 
     def settle(self, node: Node) -> None:
         """Wait until a node has no forwarding rules, including any left by an earlier run."""
-        for cleanup in self._ending.pop(node.name, []):
+        for cleanup in self._cleanups.pop(node.name, []):
             cleanup.result()
-        self._end(node, "all", time.monotonic())
+        self._end_forwarding(node, "all", time.monotonic())
 
-    def _end(self, node: Node, address: str, due: float) -> None:
+    def _end_forwarding(self, node: Node, address: str, due: float) -> None:
         """Remove a forwarding rule at time ``due``. If the node still holds the address, forwarded connections go on.
 
         Addresses are handled separately, since another address of the node may be moving at the same time.
@@ -140,7 +140,7 @@ class GatewayMove:
         time.sleep(max(0.0, due - time.monotonic()))
         self._nodes.agent(node, "gateway", "end", address)
 
-    def _owned(self) -> tuple[str, ...]:
+    def _owner_arguments(self) -> tuple[str, ...]:
         return ("--owner", self._owner, "--expires", str(FORWARD_SECONDS))
 
     def _allow(self, address: str, nodes: list[Node]) -> None:
@@ -149,7 +149,7 @@ class GatewayMove:
             with suppress(RemoteError):
                 self._nodes.agent(node, "gateway", "allow", address)
 
-    def _wait_ended(self, address: str, node: Node) -> None:
+    def _wait_for_connections(self, address: str, node: Node) -> None:
         """Wait until the node has no connections to the address, since moving it would drop them."""
         seconds = CONNECTIONS_SECONDS
         response = self._nodes.agent(
@@ -160,16 +160,16 @@ class GatewayMove:
                 f"{node.name}: {response['connections']} connections to {address} did not close within {seconds} s"
             )
 
-    def _take_back(self, address: str, old: Node, new: Node, others: list[Node]) -> None:
+    def _undo_move(self, address: str, old: Node, new: Node, others: list[Node]) -> None:
         """Undo a failed move. Rules that cannot be removed now expire by themselves."""
         self._allow(address, others)
         try:
             self._nodes.agent(old, "gateway", "retain", address)
             reload_proxy(self._nodes, new)
-            self._wait_ended(address, new)
+            self._wait_for_connections(address, new)
             self._nodes.agent(old, "gateway", "clear", address)
         except RemoteError as error:
-            self._tell(f"the forwarding rules for {address} remain until they expire: {error.message}")
+            self._log(f"the forwarding rules for {address} remain until they expire: {error.message}")
 
 
 HOOKS = ServiceHooks()

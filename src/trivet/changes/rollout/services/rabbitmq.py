@@ -12,29 +12,29 @@ from trivet.errors import RemoteError
 WAIT_SECONDS = 60.0
 
 
-def step_aside(on: NodeContext) -> None:
+def drain_broker(context: NodeContext) -> None:
     """Move queue leaders to other nodes and close client connections with an AMQP close.
 
     Connections last for hours, so the node would otherwise never become idle.
     """
-    response = on.agent("rabbitmq", "hand-over", "--wait", str(WAIT_SECONDS), timeout=WAIT_SECONDS + 60)
-    on.tell(f"RabbitMQ: moved {response['leaders']} queue leaders, closed {response['connections']} connections")
+    response = context.agent("rabbitmq", "hand-over", "--wait", str(WAIT_SECONDS), timeout=WAIT_SECONDS + 60)
+    context.tell(f"RabbitMQ: moved {response['leaders']} queue leaders, closed {response['connections']} connections")
 
 
-def copy_queues(on: NodeContext) -> None:
+def copy_queues(context: NodeContext) -> None:
     """Add replicas of queues that were declared while the node was down. The health check reports missing ones."""
     try:
-        on.agent("rabbitmq", "grow", timeout=120)
+        context.agent("rabbitmq", "grow", timeout=120)
     except RemoteError as error:
-        on.tell(f"RabbitMQ: {error.message}")
+        context.tell(f"RabbitMQ: {error.message}")
 
 
-def take_part(on: NodeContext) -> None:
+def resume_broker(context: NodeContext) -> None:
     """Accept clients again and rebalance the queue leaders."""
-    on.agent("rabbitmq", "take-part", timeout=120)
+    context.agent("rabbitmq", "take-part", timeout=120)
 
 
-def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal]:
+def check_upgrade(upgrade: Upgrade) -> Iterator[Refusal]:
     """Refuse an upgrade to a version that could neither join the cluster nor read its data.
 
     RabbitMQ 4.0 upgrades only from 3.13 with all stable feature flags enabled (see "Upgrading RabbitMQ" in its docs).
@@ -48,11 +48,11 @@ def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal]:
 
 
 HOOKS = ServiceHooks(
-    drain=step_aside,
+    drain=drain_broker,
     drained_in=("rabbitmq",),
     catch_up=copy_queues,
     used_in=("rabbitmq",),
-    used=take_part,
-    undo=take_part,
-    judge_upgrade=judge_upgrade,
+    used=resume_broker,
+    undo=resume_broker,
+    judge_upgrade=check_upgrade,
 )

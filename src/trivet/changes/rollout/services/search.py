@@ -11,53 +11,53 @@ from trivet.errors import ChangeHalted, RemoteError
 from trivet.node.services.search.command import SPREAD_SECONDS
 from trivet.node.specs.search import ENGINE, VERSION
 
-PLACED_SECONDS = 6.0
+ALLOCATION_WAIT_SECONDS = 6.0
 
 
-def keep_shards(on: NodeContext) -> None:
+def pause_allocation(context: NodeContext) -> None:
     """Disable replica allocation and flush the indices to disk."""
-    owner_arguments = ("--owner", on.owner, "--expires", str(DRAIN_EXPIRES_SECONDS))
-    on.agent("search", "allocation", "primaries", *owner_arguments, timeout=60)
-    on.agent("search", "flush", timeout=120)
+    owner_arguments = ("--owner", context.owner, "--expires", str(DRAIN_EXPIRES_SECONDS))
+    context.agent("search", "allocation", "primaries", *owner_arguments, timeout=60)
+    context.agent("search", "flush", timeout=120)
 
 
-def spread(on: NodeContext) -> None:
+def replicate_indices(context: NodeContext) -> None:
     """Replicate indices whose only copy is on this node, such as those created since the drain. Halt on failure."""
-    if not on.others:
+    if not context.others:
         return
     try:
-        response = on.agent("search", "spread", timeout=SPREAD_SECONDS + 30)
+        response = context.agent("search", "spread", timeout=SPREAD_SECONDS + 30)
     except RemoteError as error:
         # An unresponsive engine has nothing to replicate, and restarting the node is how it gets repaired.
-        on.tell(f"could not check for indices whose only copy is on this node: {error.message}")
+        context.tell(f"could not check for indices whose only copy is on this node: {error.message}")
         return
     if unreplicated := response["left"]:
         raise ChangeHalted(
-            f"{on.node.name} has the only copy of {', '.join(unreplicated)}: searches would fail without it",
-            on.status_command,
+            f"{context.node.name} has the only copy of {', '.join(unreplicated)}: searches would fail without it",
+            context.status_command,
         )
     if response["indices"]:
-        on.tell(f"replicated new indices to other nodes: {', '.join(response['indices'])}")
+        context.tell(f"replicated new indices to other nodes: {', '.join(response['indices'])}")
 
 
-def warm(on: NodeContext) -> None:
+def warm_up(context: NodeContext) -> None:
     """Run warm-up searches while the engine is still drained, then enable shard allocation."""
     try:
-        response = on.agent("search", "warm", timeout=30)
+        response = context.agent("search", "warm", timeout=30)
         first, last = response["first_ms"], response["last_ms"]
-        on.tell(f"warmed up the search engine: first search {first:.0f} ms, last {last:.0f} ms")
+        context.tell(f"warmed up the search engine: first search {first:.0f} ms, last {last:.0f} ms")
     except RemoteError as error:
         # The health check that follows decides whether the engine is healthy.
-        on.tell(f"warm-up failed, so the first searches will be slow: {error.message}")
+        context.tell(f"warm-up failed, so the first searches will be slow: {error.message}")
     # Replicas of small indices are allocated within seconds, so waiting here saves a health check.
-    on.agent("search", "allocation", "all", "--wait", str(PLACED_SECONDS), timeout=60)
+    context.agent("search", "allocation", "all", "--wait", str(ALLOCATION_WAIT_SECONDS), timeout=60)
 
 
-def place_shards(on: NodeContext) -> None:
-    on.agent("search", "allocation", "all", timeout=60)
+def resume_allocation(context: NodeContext) -> None:
+    context.agent("search", "allocation", "all", timeout=60)
 
 
-def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
+def check_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
     """Warn of a version change, and refuse a local package that needs the old release's Java."""
     environment = upgrade.environment
     old, new = upgrade.before.opensearch, upgrade.after.opensearch
@@ -76,11 +76,11 @@ def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
 
 
 HOOKS = ServiceHooks(
-    drain=keep_shards,
+    drain=pause_allocation,
     drained_in=("search",),
-    before_stop=spread,
-    warm=warm,
+    before_stop=replicate_indices,
+    warm=warm_up,
     used_in=("search",),
-    undo=place_shards,
-    judge_upgrade=judge_upgrade,
+    undo=resume_allocation,
+    judge_upgrade=check_upgrade,
 )

@@ -12,7 +12,7 @@ from trivet.node.specs.php import NOT_IN_DEBIAN
 from trivet.node.specs.web import PHP_VERSION
 
 
-def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
+def check_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
     """Refuse if the target Debian cannot provide a required PHP version or extension. Warn if the version changes."""
     old, new = upgrade.before.php, upgrade.after.php
     if (configured := upgrade.environment.terms_on(upgrade.after.name)[PHP_VERSION]) != new:
@@ -20,7 +20,7 @@ def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
             f"php_fpm_version is {configured} in the inventory, but Debian {upgrade.after.version} has PHP {new}",
             f"remove it from {upgrade.environment.inventory}, once the application runs on PHP {new}",
         )
-    elif unavailable := _unavailable(upgrade):
+    elif unavailable := _unavailable_packages(upgrade):
         source = upgrade.environment.php_source
         setting = "set a php_source that has it" if source else f"add `{PHP_SOURCE}: {PRESETS[PHP_SOURCE].name}`"
         yield Refusal(
@@ -34,7 +34,7 @@ def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
         )
 
 
-def _unavailable(upgrade: Upgrade) -> list[str]:
+def _unavailable_packages(upgrade: Upgrade) -> list[str]:
     """Return the required PHP versions and extensions that neither the target Debian nor ``php_source`` provides."""
     source, unavailable = upgrade.environment.php_source, set()
     for package in upgrade.php_packages:
@@ -48,4 +48,4 @@ def _unavailable(upgrade: Upgrade) -> list[str]:
     return sorted(unavailable)
 
 
-HOOKS = ServiceHooks(drained_in=("web",), used_in=("web",), judge_upgrade=judge_upgrade)
+HOOKS = ServiceHooks(drained_in=("web",), used_in=("web",), judge_upgrade=check_upgrade)

@@ -16,7 +16,7 @@ from trivet.errors import InputError
 NAME = "hetzner"
 
 
-def need_library() -> None:
+def require_hcloud() -> None:
     """Raise an InputError if ``hcloud`` is not installed."""
     if importlib.util.find_spec("hcloud") is None:
         raise InputError(f"provider {NAME} needs hcloud, which is not installed", "pip install 'trivet[hetzner]'")

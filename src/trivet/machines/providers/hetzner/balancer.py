@@ -29,23 +29,23 @@ from trivet.node.specs.gateway import BALANCER, BALANCER_HEALTH_PAGE, BALANCER_H
 class LoadBalancer:
     """The load balancer of an environment, which must use the gateway mode ``balancer``."""
 
-    def __init__(self, things: Resources, environment: Environment) -> None:
+    def __init__(self, resources: Resources, environment: Environment) -> None:
         if environment.balancer is None:
             raise InputError(
                 f"{environment.inventory}: provider hetzner needs {MODE.name}: {BALANCER}; "
                 "ARP cannot move addresses in Hetzner's networks"
             )
-        self._things = things
+        self._resources = resources
         self._environment = environment
         self._checks = environment.balancer.checks
-        self._name = things.settings.environment
+        self._name = resources.settings.environment
 
-    def have(self, network: BoundNetwork) -> str:
+    def ensure(self, network: BoundNetwork) -> str:
         """Create the balancer if needed, attach it to the network and configure it. Return its public address."""
-        settings = self._things.settings
+        settings = self._resources.settings
 
         def make() -> list[BoundAction]:
-            response = self._things.cloud.client.load_balancers.create(
+            response = self._resources.cloud.client.load_balancers.create(
                 self._name,
                 LoadBalancerType(name=settings.balancer_type),
                 services=[self._service(port) for port in BALANCER_PORTS],
@@ -59,12 +59,12 @@ class LoadBalancer:
                 return None
             return balancer.attach_to_network(network, settings.address(BALANCER_HOST))
 
-        self._things.have(Kind.BALANCER, self._name, make)
-        self._things.change(f"attaching the load balancer {self._name}", Kind.BALANCER, self._name, attach)
+        self._resources.ensure(Kind.BALANCER, self._name, make)
+        self._resources.change(f"attaching the load balancer {self._name}", Kind.BALANCER, self._name, attach)
         for port in BALANCER_PORTS:
             description = f"configuring port {port} of the load balancer {self._name}"
-            self._things.change(description, Kind.BALANCER, self._name, partial(self._serve, port))
-        return str(self._things.need(Kind.BALANCER).public_net.ipv4.ip)
+            self._resources.change(description, Kind.BALANCER, self._name, partial(self._ensure_service, port))
+        return str(self._resources.require(Kind.BALANCER).public_net.ipv4.ip)
 
     def _service(self, port: int) -> LoadBalancerService:
         page = LoadBalancerHealthCheckHttp(
@@ -76,11 +76,13 @@ class LoadBalancer:
         )
         return LoadBalancerService("tcp", port, BALANCER_PORTS[port], proxyprotocol=True, health_check=check)
 
-    def _serve(self, port: int, balancer: BoundLoadBalancer) -> BoundAction | None:
+    def _ensure_service(self, port: int, balancer: BoundLoadBalancer) -> BoundAction | None:
         existing = next((service for service in balancer.services or () if service.listen_port == port), None)
         if existing is None:
             return balancer.add_service(self._service(port))
-        return None if _checks_of(existing) == self._checks else balancer.update_service(self._service(port))
+        return (
+            None if _health_check_settings(existing) == self._checks else balancer.update_service(self._service(port))
+        )
 
     def add(self, server: BoundServer) -> None:
         """Add a server as a target. Hetzner removes the target when the server is deleted."""
@@ -90,15 +92,15 @@ class LoadBalancer:
                 return None
             return balancer.add_target(LoadBalancerTarget("server", server, use_private_ip=True))
 
-        self._things.change(f"adding {server.name} to the load balancer", Kind.BALANCER, self._name, add)
+        self._resources.change(f"adding {server.name} to the load balancer", Kind.BALANCER, self._name, add)
 
     def check(self) -> None:
         """Check that the balancer detects a drained node as fast as the inventory says.
 
         Otherwise a node would be stopped while it still receives traffic.
         """
-        for service in self._things.need(Kind.BALANCER).services or ():
-            actual = _checks_of(service)
+        for service in self._resources.require(Kind.BALANCER).services or ():
+            actual = _health_check_settings(service)
             if service.listen_port in BALANCER_PORTS and actual.notice_seconds > self._checks.notice_seconds:
                 raise InputError(
                     f"the load balancer {self._name} needs {actual.notice_seconds} s to detect a drained node, "
@@ -108,20 +110,20 @@ class LoadBalancer:
                     "which reconfigures the balancer",
                 )
 
-    def await_nodes(self) -> None:
+    def wait_until_healthy(self) -> None:
         """Wait until the balancer considers every node healthy. Raise a TrivetError on timeout."""
 
         def uses_all() -> bool:
-            states = [target.health_status or () for target in self._things.need(Kind.BALANCER).targets or ()]
+            states = [target.health_status or () for target in self._resources.require(Kind.BALANCER).targets or ()]
             healthy = [ports for ports in states if ports and all(port.status == "healthy" for port in ports)]
             return len(healthy) >= len(self._environment.nodes)
 
         description = f"the first health check of every node by the load balancer {self._name}"
-        self._things.cloud.tell(f"waiting for {description}")
-        self._things.cloud.until(description, uses_all, 300 + self._checks.notice_seconds)
+        self._resources.cloud.report_progress(f"waiting for {description}")
+        self._resources.cloud.wait_until(description, uses_all, 300 + self._checks.notice_seconds)
 
 
-def _checks_of(service: LoadBalancerService) -> Checks:
+def _health_check_settings(service: LoadBalancerService) -> Checks:
     check = service.health_check
     assert check is not None
     return Checks(check.interval or 0, check.retries or 0, check.timeout or 0)

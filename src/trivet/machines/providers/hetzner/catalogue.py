@@ -43,19 +43,19 @@ class ServerType:
     prices: list[dict[str, Any]]
 
     @classmethod
-    def of(cls, told: BoundServerType) -> ServerType:
+    def of(cls, server_type: BoundServerType) -> ServerType:
         """Convert an ``hcloud`` server type."""
-        locations = told.locations or []
+        locations = server_type.locations or []
         return cls(
-            name=str(told.name),
-            architecture=str(told.architecture),
-            cores=told.cores or 0,
-            cpu_type=str(told.cpu_type),
-            memory_mib=int((told.memory or 0) * 1024),
-            disk_gb=int(told.disk or 0),
+            name=str(server_type.name),
+            architecture=str(server_type.architecture),
+            cores=server_type.cores or 0,
+            cpu_type=str(server_type.cpu_type),
+            memory_mib=int((server_type.memory or 0) * 1024),
+            disk_gb=int(server_type.disk or 0),
             available=frozenset(str(entry.location.name) for entry in locations if entry.available is not False),
             lasting=frozenset(str(entry.location.name) for entry in locations if entry.deprecation is None),
-            prices=told.prices or [],
+            prices=server_type.prices or [],
         )
 
     def fits(self, size: Size) -> bool:
@@ -71,11 +71,11 @@ class Catalogue:
 
     @cached_property
     def locations(self) -> list[BoundLocation]:
-        return self._cloud.ask("listing locations", self._cloud.client.locations.get_all)
+        return self._cloud.call_with_retries("listing locations", self._cloud.client.locations.get_all)
 
     @cached_property
     def _types(self) -> list[ServerType]:
-        server_types = self._cloud.ask("listing server types", self._cloud.client.server_types.get_all)
+        server_types = self._cloud.call_with_retries("listing server types", self._cloud.client.server_types.get_all)
         return [ServerType.of(server_type) for server_type in server_types]
 
     def location(self, name: str) -> BoundLocation:
@@ -93,7 +93,7 @@ class Catalogue:
             raise InputError(f"Hetzner has no server type {name}", f"set another one in {PREFIX}server_types")
         return match
 
-    def on_sale(self, name: str, location: str) -> ServerType:
+    def available_server_type(self, name: str, location: str) -> ServerType:
         """Return a server type by name. Raise an InputError if it cannot be ordered in the location now."""
         server_type = self.server_type(name)
         if location not in server_type.available:
@@ -103,17 +103,17 @@ class Catalogue:
             )
         return server_type
 
-    def image(self, debian_version: str, kind: ServerType) -> BoundImage:
+    def image(self, debian_version: str, server_type: ServerType) -> BoundImage:
         """Return the Debian image for a server type, or raise an InputError."""
         name, images = f"debian-{debian_version}", self._cloud.client.images
-        image = self._cloud.ask(
-            f"looking up the image {name}", lambda: images.get_by_name_and_architecture(name, kind.architecture)
+        image = self._cloud.call_with_retries(
+            f"looking up the image {name}", lambda: images.get_by_name_and_architecture(name, server_type.architecture)
         )
         if image is None:
-            raise InputError(f"Hetzner has no image {name} for a server of type {kind.name}")
+            raise InputError(f"Hetzner has no image {name} for a server of type {server_type.name}")
         return image
 
-    def choose(self, location: str, first: str, *, dedicated: bool) -> dict[str, str]:
+    def choose(self, location: str, initial_size: str, *, dedicated: bool) -> dict[str, str]:
         """Choose the cheapest server type for each size. Skip types whose disk is smaller than the initial one.
 
         Args:
@@ -130,13 +130,16 @@ class Catalogue:
         offered.sort(
             key=lambda server_type: (
                 location not in server_type.available,
-                _monthly(server_type.prices, location)["net"],
+                _monthly_price(server_type.prices, location)["net"],
             )
         )
-        initial_type = next((server_type for server_type in offered if server_type.fits(size_named(first))), None)
+        initial_type = next(
+            (server_type for server_type in offered if server_type.fits(size_named(initial_size))), None
+        )
         if initial_type is None or location not in initial_type.available:
             raise InputError(
-                f"Hetzner currently has no server of size {first} in {location}", "use another --location or --size"
+                f"Hetzner currently has no server of size {initial_size} in {location}",
+                "use another --location or --size",
             )
         candidates = [server_type for server_type in offered if server_type.disk_gb >= initial_type.disk_gb]
         chosen = {
@@ -147,7 +150,9 @@ class Catalogue:
 
     def price(self, settings: Settings, size: str, nodes: int) -> Price:
         """Return the monthly price of the service nodes, their volumes and addresses, and the load balancer."""
-        pricing = self._cloud.ask("fetching prices", lambda: self._cloud.client.request("GET", "/pricing"))
+        pricing = self._cloud.call_with_retries(
+            "fetching prices", lambda: self._cloud.client.request("GET", "/pricing")
+        )
         price_lists, location = pricing["pricing"], settings.location
         server_type = self.server_type(settings.server_type(size))
         memory = f"{server_type.memory_mib / 1024:g} GB"
@@ -168,24 +173,29 @@ class Catalogue:
             for price in entry["prices"]
         ]
         lines = (
-            (nodes, server, _monthly(server_type.prices, location, f"server type {server_type.name}")),
+            (nodes, server, _monthly_price(server_type.prices, location, f"server type {server_type.name}")),
             (nodes, f"volume of {settings.volume_gb} GB for the shared files", volume),
-            (nodes, "IPv4 address", _monthly(addresses, location, "IPv4 address")),
-            (1, f"load balancer {balancer}", _monthly(balancers, location, f"load balancer {balancer}")),
+            (nodes, "IPv4 address", _monthly_price(addresses, location, "IPv4 address")),
+            (1, f"load balancer {balancer}", _monthly_price(balancers, location, f"load balancer {balancer}")),
         )
         items = tuple(
-            Item(count, description, _cents(count * unit_price["net"]), _cents(count * unit_price["gross"]))
+            Item(
+                count,
+                description,
+                _round_to_cents(count * unit_price["net"]),
+                _round_to_cents(count * unit_price["gross"]),
+            )
             for count, description, unit_price in lines
         )
         return Price(price_lists["currency"], items)
 
 
-def _cents(amount: Decimal) -> Decimal:
+def _round_to_cents(amount: Decimal) -> Decimal:
     return amount.quantize(Decimal("0.01"), ROUND_HALF_UP)
 
 
-def _monthly(prices: list[dict[str, Any]], location: str, what: str = "server") -> dict[str, Decimal]:
+def _monthly_price(prices: list[dict[str, Any]], location: str, description: str = "server") -> dict[str, Decimal]:
     for price in prices:
         if price["location"] == location:
             return {tax: Decimal(amount) for tax, amount in price["price_monthly"].items()}
-    raise InputError(f"Hetzner lists no price for a {what} in {location}")
+    raise InputError(f"Hetzner lists no price for a {description} in {location}")

@@ -16,16 +16,20 @@ from trivet.errors import InputError
 from trivet.machines.ansible.secrets import read_vault, write_vault
 from trivet.machines.ansible.settings import vault_password_file
 from trivet.node.common.atomic import replace_file
-from trivet.user_input import trimmed
+from trivet.user_input import trim_pasted
 
-OWN = Path(".hetzner")
+PROVIDER_DIRECTORY = Path(".hetzner")
 """Hidden, so that Ansible ignores it: the token must not become a variable or reach a node, lab or grid machine."""
-TOKEN, KEY, KNOWN_HOSTS = OWN / "token.yml", OWN / "id_ed25519", OWN / "known_hosts"
+TOKEN, KEY, KNOWN_HOSTS = (
+    PROVIDER_DIRECTORY / "token.yml",
+    PROVIDER_DIRECTORY / "id_ed25519",
+    PROVIDER_DIRECTORY / "known_hosts",
+)
 SETTINGS = Path("group_vars/all/environment.yml")
 NODE_HEADER = "---\n# Written by provider hetzner: the machine's SSH address and private interface.\n"
 
 
-class Folder:
+class InventoryFiles:
     """Read and write the provider's files in an inventory directory."""
 
     def __init__(self, inventory: Path) -> None:
@@ -37,7 +41,7 @@ class Folder:
         self.path = inventory
 
     @property
-    def other_token(self) -> str:
+    def token_advice(self) -> str:
         """Instructions for replacing the API token."""
         edit = f"ansible-vault edit --vault-password-file {vault_password_file()} {self.path / TOKEN}"
         return f"{edit}, and enter a read-write token for the same project"
@@ -52,13 +56,13 @@ class Folder:
                 f"the Hetzner API token is missing: {self.path / TOKEN} does not exist",
                 f"copy it from the machine that has it, or enter one with trivet init {self.path} --provider hetzner",
             )
-        return _token_in(self.path / TOKEN, (self.path / TOKEN).stat().st_mtime_ns)
+        return _decrypt_token(self.path / TOKEN, (self.path / TOKEN).stat().st_mtime_ns)
 
-    def keep_token(self, token: str) -> None:
+    def save_token(self, token: str) -> None:
         """Store the token, encrypted with the vault password."""
         write_vault(self.path / TOKEN, {"token": token})
 
-    def make_key(self) -> None:
+    def ensure_key(self) -> None:
         """Generate the SSH key pair if it is missing."""
         key = self.path / KEY
         if not key.exists():
@@ -66,13 +70,13 @@ class Folder:
             argv = ["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", f"trivet {self.path.name}", "-f", str(key)]
             subprocess.run(argv, check=True, stdin=subprocess.DEVNULL, timeout=60)
 
-    def knows_host(self, address: str) -> bool:
+    def has_host_key(self, address: str) -> bool:
         return any(line.startswith(f"{address} ") for line in self._known_hosts())
 
-    def note_host(self, address: str, keys: str = "") -> None:
+    def set_host_keys(self, address: str, keys: str = "") -> None:
         """Replace the known_hosts lines of an address with ``keys``. If ``keys`` is empty, only remove them."""
         others = [line for line in self._known_hosts() if not line.startswith(f"{address} ")]
-        (self.path / OWN).mkdir(exist_ok=True)
+        (self.path / PROVIDER_DIRECTORY).mkdir(exist_ok=True)
         replace_file(self.path / KNOWN_HOSTS, "".join(f"{line}\n" for line in (*others, *keys.splitlines())))
 
     def _known_hosts(self) -> list[str]:
@@ -81,33 +85,33 @@ class Folder:
 
     def has_node(self, name: str) -> bool:
         """Return whether a server was ever set up completely for this node."""
-        return self._of_node(name).exists()
+        return self._host_vars_file(name).exists()
 
-    def note_node(self, name: str, public: str, private: str, interface: str) -> None:
+    def save_node(self, name: str, public: str, private: str, interface: str) -> None:
         """Write a node's addresses and private interface to its host_vars."""
         host_vars = {"ansible_host": public, "trivet_address": private, "trivet_interface": interface}
-        self._of_node(name).parent.mkdir(parents=True, exist_ok=True)
-        replace_file(self._of_node(name), NODE_HEADER + yaml.safe_dump(host_vars))
+        self._host_vars_file(name).parent.mkdir(parents=True, exist_ok=True)
+        replace_file(self._host_vars_file(name), NODE_HEADER + yaml.safe_dump(host_vars))
 
-    def forget_node(self, name: str) -> None:
+    def remove_node(self, name: str) -> None:
         """Remove a node's host_vars, because Hetzner will reassign its public address to another customer."""
-        file = self._of_node(name)
+        file = self._host_vars_file(name)
         file.unlink(missing_ok=True)
         # Keep the directories if they contain the operator's files.
         with contextlib.suppress(OSError):
             file.parent.rmdir()
             file.parent.parent.rmdir()
 
-    def forget_all(self) -> None:
+    def remove_all_nodes(self) -> None:
         """Remove the host_vars and SSH host keys of all nodes."""
-        for file in list(self.path.glob(str(self._of_node("*").relative_to(self.path)))):
-            self.forget_node(file.parent.name)
+        for file in list(self.path.glob(str(self._host_vars_file("*").relative_to(self.path)))):
+            self.remove_node(file.parent.name)
         (self.path / KNOWN_HOSTS).unlink(missing_ok=True)
 
-    def _of_node(self, name: str) -> Path:
+    def _host_vars_file(self, name: str) -> Path:
         return self.path / "host_vars" / name / "hetzner.yml"
 
-    def note(self, variable: str, before: object, value: object) -> bool:
+    def update_variable(self, variable: str, old_value: object, value: object) -> bool:
         """Change a variable from ``old_value`` to ``value`` in the file that ``trivet init`` wrote.
 
         Returns:
@@ -117,7 +121,7 @@ class Folder:
         text = file.read_text(encoding="utf-8") if file.exists() else ""
         line = re.search(rf"^{re.escape(variable)}: *([^#\n]*[^#\s])", text, re.MULTILINE)
         try:
-            if line is None or str(yaml.safe_load(line[1])) != str(before):
+            if line is None or str(yaml.safe_load(line[1])) != str(old_value):
                 return False
         except yaml.YAMLError:
             return False
@@ -125,14 +129,14 @@ class Folder:
         return True
 
 
-def checked_token(token: object, where: str) -> str:
+def validate_token(token: object, where: str) -> str:
     """Validate and trim an API token. The error never shows the value, which may be a real token with a typo."""
-    if not isinstance(token, str) or not re.fullmatch(r"[A-Za-z0-9_-]{32,}", trimmed(token)):
+    if not isinstance(token, str) or not re.fullmatch(r"[A-Za-z0-9_-]{32,}", trim_pasted(token)):
         raise InputError(
             f"{where} does not contain a Hetzner Cloud API token (64 letters and digits)",
             "create a read-write token in Hetzner's console: your project, Security, API tokens",
         )
-    return trimmed(token)
+    return trim_pasted(token)
 
 
 def public_key(private: Path) -> str:
@@ -146,6 +150,6 @@ def public_key(private: Path) -> str:
 
 
 @cache
-def _token_in(file: Path, _written: int) -> str:
+def _decrypt_token(file: Path, _mtime_ns: int) -> str:
     """Decrypt the token once per file version: ansible-vault takes half a second, and a change needs it often."""
-    return checked_token(read_vault(file).get("token"), f"{file}: token")
+    return validate_token(read_vault(file).get("token"), f"{file}: token")

@@ -9,10 +9,10 @@ from dataclasses import replace
 from pathlib import Path
 
 from trivet.errors import RemoteError
-from trivet.machines.providers.hetzner.folder import Folder
-from trivet.machines.providers.reachable import given_node, wait_for_ssh
+from trivet.machines.providers.hetzner.folder import InventoryFiles
+from trivet.machines.providers.reachable import unlisted_node, wait_for_ssh
 from trivet.machines.remote import Nodes
-from trivet.machines.remote.login import login_by_hand
+from trivet.machines.remote.login import manual_login_command
 from trivet.model.environment import Environment, Node
 from trivet.node.specs.files import BRICK
 
@@ -20,7 +20,7 @@ MOUNT = BRICK.default.parents[1]
 TIMEOUT_SECONDS = 900
 # The private interface's name depends on the server type, and Hetzner's image configures it after SSH starts.
 # nofail: SSH must work even if the volume is missing.
-SCRIPT = """
+SETUP_SCRIPT = """
 set -eu
 address=$1 device=$2 mount=$3
 await() {
@@ -47,7 +47,7 @@ await "no interface has $address" interface
 """
 
 
-def make_ready(environment: Environment, name: str, public: str, private: str, device: str) -> None:
+def prepare_server(environment: Environment, name: str, public: str, private: str, device: str) -> None:
     """Wait for a server, set it up, and record its addresses in the inventory.
 
     The API does not provide host keys, so the key is trusted on first use. It is saved only after the setup, because
@@ -56,19 +56,19 @@ def make_ready(environment: Environment, name: str, public: str, private: str, d
     Args:
         device: The volume's block device; empty for a web node.
     """
-    files = Folder(environment.inventory)
-    node = given_node(environment, name, public)
-    if files.knows_host(public):
+    files = InventoryFiles(environment.inventory)
+    node = unlisted_node(environment, name, public)
+    if files.has_host_key(public):
         interface = _set_up(environment, node, private, device)
     else:
         with tempfile.TemporaryDirectory() as directory:
             known_hosts = Path(directory) / "known_hosts"
-            interface = _set_up(environment, _trusting(node, known_hosts), private, device)
-            files.note_host(public, known_hosts.read_text(encoding="utf-8"))
-    files.note_node(name, public, private, interface)
+            interface = _set_up(environment, _accept_new_host_key(node, known_hosts), private, device)
+            files.set_host_keys(public, known_hosts.read_text(encoding="utf-8"))
+    files.save_node(name, public, private, interface)
 
 
-def _trusting(node: Node, file: Path) -> Node:
+def _accept_new_host_key(node: Node, file: Path) -> Node:
     """Return the node with SSH options that accept a new host key. They come first, to override the inventory's."""
     options = (f'UserKnownHostsFile="{file}"', "StrictHostKeyChecking=accept-new", "HashKnownHosts=no")
     arguments = shlex.join(word for option in options for word in ("-o", option))
@@ -82,7 +82,7 @@ def _set_up(environment: Environment, node: Node, private: str, device: str) -> 
     """Run the setup script and return the name of the private interface."""
     wait_for_ssh(environment, node)
     with Nodes(environment) as nodes:
-        result = nodes.run(node, ["sh", "-c", SCRIPT, "sh", private, device, str(MOUNT)], TIMEOUT_SECONDS)
+        result = nodes.run(node, ["sh", "-c", SETUP_SCRIPT, "sh", private, device, str(MOUNT)], TIMEOUT_SECONDS)
     if result.code != 0:
-        raise RemoteError(f"{node.name} is running, but its setup failed: {result.reason}", login_by_hand(node))
+        raise RemoteError(f"{node.name} is running, but its setup failed: {result.reason}", manual_login_command(node))
     return result.output.strip()

@@ -5,22 +5,22 @@ from __future__ import annotations
 
 from trivet.errors import InputError, TrivetError
 from trivet.machines.providers.hetzner.provider import HetznerProvider
-from trivet.machines.providers.hetzner.removal import Thing, remove, survey
+from trivet.machines.providers.hetzner.removal import ResourceRef, delete_resource, plan_removal
 from trivet.machines.providers.hetzner.resources import Kind
 from trivet.machines.providers.hetzner.settings import BALANCER_HOST
 from trivet.machines.providers.price import Price
-from trivet.machines.providers.progress import Tell, silent
+from trivet.machines.providers.progress import ProgressCallback, ignore_progress
 from trivet.model.balancer import ADDRESSES
 from trivet.model.environment import Environment
 
 
-class Rental:
+class HetznerProvisioner:
     """Manage all Hetzner resources of an environment."""
 
-    def __init__(self, environment: Environment, tell: Tell = silent) -> None:
+    def __init__(self, environment: Environment, on_progress: ProgressCallback = ignore_progress) -> None:
         self._environment = environment
-        self._provider = HetznerProvider(environment, tell)
-        self._tell = tell
+        self._provider = HetznerProvider(environment, on_progress)
+        self._on_progress = on_progress
 
     def price(self) -> Price:
         """Return the monthly price of the service nodes and their resources, whether or not they exist yet."""
@@ -33,7 +33,7 @@ class Rental:
         Raises:
             InputError: A name is taken, or a node lost its server. An empty server must not silently replace it.
         """
-        missing = self._provider.things.missing(node.name for node in self._environment.nodes)
+        missing = self._provider.resources.missing(node.name for node in self._environment.nodes)
         for kind, name in missing:
             if kind is Kind.SERVER and self._provider.folder.has_node(name):
                 label = self._environment.label
@@ -43,50 +43,50 @@ class Rental:
                 )
         return [f"{kind.word} {name}" for kind, name in missing]
 
-    def make(self) -> None:
+    def provision(self) -> None:
         """Create the missing resources and write their addresses to the inventory. Skip nodes that are set up."""
         self.missing()
         provider = self._provider
-        self._note_balancer(provider.balancer.have(provider.surroundings.network()))
+        self._save_balancer_address(provider.balancer.ensure(provider.shared_resources.network()))
         new = [node for node in self._environment.nodes if not provider.folder.has_node(node.name)]
         # Start all servers first, so that they boot in parallel.
         for node in new:
-            provider.make(node.name, self._environment.size, node.address)
+            provider.provision_server(node.name, self._environment.size, node.address)
         for node in self._environment.nodes:
             if node in new:
-                provider.make_ready(node.name)
+                provider.prepare_server(node.name)
             provider.admit(node)
 
-    def await_customers(self) -> None:
+    def wait_until_serving(self) -> None:
         """Wait until the load balancer sends traffic to every node."""
-        self._provider.balancer.await_nodes()
+        self._provider.balancer.wait_until_healthy()
 
-    def survey(self) -> tuple[list[Thing], list[str]]:
+    def plan_removal(self) -> tuple[list[ResourceRef], list[str]]:
         """Return the resources that :meth:`destroy` would delete, and any reasons not to. Change nothing."""
-        return survey(self._provider.things)
+        return plan_removal(self._provider.resources)
 
-    def destroy(self, things: list[Thing]) -> None:
+    def destroy(self, resources: list[ResourceRef]) -> None:
         """Delete the resources, continuing after a failure. Raise a TrivetError if any remain."""
         # Forget the addresses first: Hetzner reassigns them to other customers, so Trivet must not connect to them.
-        self._note_balancer(self._provider.settings.address(BALANCER_HOST))
-        self._provider.folder.forget_all()
+        self._save_balancer_address(self._provider.settings.address(BALANCER_HOST))
+        self._provider.folder.remove_all_nodes()
         errors = []
-        for resource in things:
+        for resource in resources:
             try:
-                remove(self._provider.things, resource.kind, resource.name)
+                delete_resource(self._provider.resources, resource.kind, resource.name)
             except InputError:
                 raise
             except TrivetError as error:
-                self._tell(error.message)
+                self._on_progress(error.message)
                 errors.append(error)
-        if remaining := self.survey()[0]:
+        if remaining := self.plan_removal()[0]:
             cause = f": {errors[0].message}" if errors else ""
             raise TrivetError(
                 f"could not delete at Hetzner: {', '.join(map(str, remaining))}{cause}",
                 errors[0].next_command if errors else f"trivet destroy {self._environment.label}",
             )
 
-    def _note_balancer(self, address: str) -> None:
+    def _save_balancer_address(self, address: str) -> None:
         before = self._environment.variables.get(ADDRESSES)
-        if before != [address] and not self._provider.folder.note(ADDRESSES, before, [address]):
-            self._tell(f"now set {ADDRESSES}: [{address}] in {self._environment.inventory}")
+        if before != [address] and not self._provider.folder.update_variable(ADDRESSES, before, [address]):
+            self._on_progress(f"now set {ADDRESSES}: [{address}] in {self._environment.inventory}")

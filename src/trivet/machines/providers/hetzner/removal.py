@@ -12,11 +12,11 @@ from hcloud.actions import BoundAction
 from trivet.errors import TrivetError
 from trivet.machines.providers.hetzner.resources import Kind, Resources
 
-LOOSE_SECONDS = 180
+DETACH_TIMEOUT_SECONDS = 180
 
 
 @dataclass(frozen=True, slots=True)
-class Thing:
+class ResourceRef:
     """Identifies a Hetzner resource."""
 
     kind: Kind
@@ -27,10 +27,10 @@ class Thing:
         return f"{self.kind.word} {self.name}"
 
 
-def survey(things: Resources) -> tuple[list[Thing], list[str]]:
+def plan_removal(resources: Resources) -> tuple[list[ResourceRef], list[str]]:
     """Return the environment's resources in deletion order, and any reasons not to delete them. Change nothing."""
-    by_kind = {kind: things.everybodys(kind) for kind in Kind}
-    owned = [(kind, resource) for kind in Kind for resource in by_kind[kind] if things.is_own(resource)]
+    by_kind = {kind: resources.list_all(kind) for kind in Kind}
+    owned = [(kind, resource) for kind in Kind for resource in by_kind[kind] if resources.is_own(resource)]
     reasons = [
         f"the {kind.word} {resource.name} is protected against deletion"
         for kind, resource in owned
@@ -38,78 +38,80 @@ def survey(things: Resources) -> tuple[list[Thing], list[str]]:
     ]
     ids = {(kind, resource.id): resource.name for kind, resource in owned}
     for kind in (Kind.SERVER, Kind.BALANCER):
-        for other in (resource for resource in by_kind[kind] if not things.is_own(resource)):
+        for other in (resource for resource in by_kind[kind] if not resources.is_own(resource)):
             reasons += [
                 f"the {kind.word} {other.name}, which Trivet did not create, uses the {used[0].word} {ids[used]}"
-                for used in _used_by(kind, other, by_kind)
+                for used in _dependencies(kind, other, by_kind)
                 if used in ids
             ]
-    return [Thing(kind, resource.name, resource.id) for kind, resource in owned], reasons
+    return [ResourceRef(kind, resource.name, resource.id) for kind, resource in owned], reasons
 
 
-def is_protected(thing: Any) -> bool:
+def is_protected(resource: Any) -> bool:
     """Return whether a resource has deletion protection."""
-    return bool((getattr(thing, "protection", None) or {}).get("delete"))
+    return bool((getattr(resource, "protection", None) or {}).get("delete"))
 
 
-def _used_by(kind: Kind, user: Any, everything: Mapping[Kind, list[Any]]) -> Iterator[tuple[Kind, int]]:
+def _dependencies(kind: Kind, user: Any, by_kind: Mapping[Kind, list[Any]]) -> Iterator[tuple[Kind, int]]:
     yield from ((Kind.NETWORK, net.network.id) for net in user.private_net or ())
     if kind is Kind.SERVER:
         yield from ((Kind.VOLUME, volume.id) for volume in user.volumes or ())
         yield from ((Kind.FIREWALL, applied.firewall.id) for applied in user.public_net.firewalls)
-        yield from (
-            (Kind.ADDRESS, address.id) for address in everything[Kind.ADDRESS] if address.assignee_id == user.id
-        )
+        yield from ((Kind.ADDRESS, address.id) for address in by_kind[Kind.ADDRESS] if address.assignee_id == user.id)
         if user.placement_group:
             yield Kind.GROUP, user.placement_group.id
 
 
-def remove(things: Resources, kind: Kind, name: str) -> None:
+def delete_resource(resources: Resources, kind: Kind, name: str) -> None:
     """Delete one of the environment's resources, if it exists, and wait until it is gone."""
-    if things.find(kind, name) is None:
+    if resources.find(kind, name) is None:
         return
     description = f"deleting the {kind.word} {name}"
-    things.cloud.tell(description)
+    resources.cloud.report_progress(description)
     if kind is Kind.VOLUME:
-        _loosen(things, name)
+        _detach_volume(resources, name)
     if kind is Kind.ADDRESS:
-        await_free_address(things, name)
+        wait_until_unassigned(resources, name)
 
     def delete() -> BoundAction | None:
-        resource = things.find(kind, name)
+        resource = resources.find(kind, name)
         response = None if resource is None else resource.delete()
         # Deleting a server returns an action, a balancer an object that has one, and other kinds nothing.
         return response if isinstance(response, BoundAction) else getattr(response, "action", None)
 
-    things.cloud.finish(description, things.cloud.ask(description, delete))
-    things.cloud.until(description, lambda: things.find(kind, name) is None)
+    resources.cloud.wait_for_actions(description, resources.cloud.call_with_retries(description, delete))
+    resources.cloud.wait_until(description, lambda: resources.find(kind, name) is None)
 
 
-def await_free_address(things: Resources, name: str) -> None:
+def wait_until_unassigned(resources: Resources, name: str) -> None:
     """Wait until the primary IP of a deleted server is unassigned."""
     description = f"unassigning the primary IP {name}"
-    things.cloud.until(description, lambda: things.need(Kind.ADDRESS, name).assignee_id is None, LOOSE_SECONDS)
+    resources.cloud.wait_until(
+        description, lambda: resources.require(Kind.ADDRESS, name).assignee_id is None, DETACH_TIMEOUT_SECONDS
+    )
 
 
-def _loosen(things: Resources, name: str) -> None:
+def _detach_volume(resources: Resources, name: str) -> None:
     """Detach a volume from a deleted server. Hetzner usually does so by itself."""
     description = f"detaching the volume {name}"
 
     def is_detached() -> bool:
-        return things.need(Kind.VOLUME, name).server is None
+        return resources.require(Kind.VOLUME, name).server is None
 
     if is_detached():
         return
-    holder = things.need(Kind.VOLUME, name).server
-    for server in things.everybodys(Kind.SERVER):
+    holder = resources.require(Kind.VOLUME, name).server
+    for server in resources.list_all(Kind.SERVER):
         if holder is not None and server.id == holder.id:
             raise TrivetError(
                 f"refusing to detach the volume {name}: the server {server.name} still uses it",
                 "detach it in Hetzner's console, if it is unused; then repeat or resume the command",
             )
     try:
-        things.change(description, Kind.VOLUME, name, lambda volume: volume.server and volume.detach(), LOOSE_SECONDS)
-        things.cloud.until(description, is_detached, LOOSE_SECONDS)
+        resources.change(
+            description, Kind.VOLUME, name, lambda volume: volume.server and volume.detach(), DETACH_TIMEOUT_SECONDS
+        )
+        resources.cloud.wait_until(description, is_detached, DETACH_TIMEOUT_SECONDS)
     except TrivetError as error:
         if not is_detached():
             raise TrivetError(

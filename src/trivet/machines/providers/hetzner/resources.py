@@ -35,7 +35,7 @@ class Kind(StrEnum):
         return self.removesuffix("s").replace("_", " ").replace(" ip", " IP").replace("ssh", "SSH")
 
 
-OF_A_NODE = (Kind.SERVER, Kind.VOLUME, Kind.ADDRESS)
+PER_NODE_KINDS = (Kind.SERVER, Kind.VOLUME, Kind.ADDRESS)
 """Resources named after their node. All others are named after the environment."""
 
 
@@ -46,25 +46,27 @@ class Resources:
         self.cloud = cloud
         self.settings = settings
 
-    def everybodys(self, kind: Kind) -> list[Any]:
+    def list_all(self, kind: Kind) -> list[Any]:
         """List all resources of a kind in the project, regardless of their owner."""
-        resources: list[Any] = self.cloud.ask(f"listing {kind.word}s", getattr(self.cloud.client, kind).get_all)
+        resources: list[Any] = self.cloud.call_with_retries(
+            f"listing {kind.word}s", getattr(self.cloud.client, kind).get_all
+        )
         return resources
 
-    def is_own(self, thing: Any) -> bool:
+    def is_own(self, resource: Any) -> bool:
         """Return whether a resource has this environment's label."""
-        return bool((thing.labels or {}).get(ID_LABEL) == self.settings.id)
+        return bool((resource.labels or {}).get(ID_LABEL) == self.settings.id)
 
     def find(self, kind: Kind, name: str = "") -> Any:
         """Return the environment's resource of a name, or None. The name defaults to the environment's."""
         name = name or self.settings.environment
-        resources = self.cloud.ask(
+        resources = self.cloud.call_with_retries(
             f"looking up the {kind.word} {name}",
             lambda: getattr(self.cloud.client, kind).get_all(label_selector=f"{ID_LABEL}={self.settings.id}"),
         )
         return next((resource for resource in resources if resource.name == name and self.is_own(resource)), None)
 
-    def need(self, kind: Kind, name: str = "") -> Any:
+    def require(self, kind: Kind, name: str = "") -> Any:
         """Like :meth:`find`, but raise an InputError if the resource does not exist."""
         resource = self.find(kind, name)
         if resource is None:
@@ -75,7 +77,7 @@ class Resources:
             )
         return resource
 
-    def have(self, kind: Kind, name: str, make: Callable[[], Iterable[BoundAction | None]]) -> Any:
+    def ensure(self, kind: Kind, name: str, create: Callable[[], Iterable[BoundAction | None]]) -> Any:
         """Return a resource, creating it if it is missing.
 
         Args:
@@ -86,29 +88,31 @@ class Resources:
         def find_or_create() -> Any:
             if (resource := self.find(kind, name)) is not None:
                 return resource
-            self.cloud.tell(description)
-            self.cloud.finish(description, *make())
-            return self.need(kind, name)
+            self.cloud.report_progress(description)
+            self.cloud.wait_for_actions(description, *create())
+            return self.require(kind, name)
 
-        return self.cloud.ask(description, find_or_create)
+        return self.cloud.call_with_retries(description, find_or_create)
 
-    def idle(self, kind: Kind, name: str = "") -> Any:
+    def wait_until_idle(self, kind: Kind, name: str = "") -> Any:
         """Return a server, volume or balancer once it has no running action, such as one left by an earlier run."""
-        resource = self.need(kind, name)
-        running = self.cloud.ask(f"checking the {kind.word} {resource.name}", lambda: resource.get_actions(["running"]))
+        resource = self.require(kind, name)
+        running = self.cloud.call_with_retries(
+            f"checking the {kind.word} {resource.name}", lambda: resource.get_actions(["running"])
+        )
         if not running:
             return resource
         description = f"{running[0].command} of the {kind.word} {resource.name}"
-        self.cloud.tell(f"waiting for {description}")
-        self.cloud.until(description, lambda: not resource.get_actions(["running"]), RESIZE_SECONDS)
-        return self.need(kind, name)
+        self.cloud.report_progress(f"waiting for {description}")
+        self.cloud.wait_until(description, lambda: not resource.get_actions(["running"]), RESIZE_SECONDS)
+        return self.require(kind, name)
 
     def change(
         self,
-        what: str,
+        description: str,
         kind: Kind,
         name: str,
-        act: Callable[[Any], BoundAction | None],
+        modify: Callable[[Any], BoundAction | None],
         seconds: float = ACTION_SECONDS,
     ) -> None:
         """Modify a server, volume or balancer, and wait for the action to finish.
@@ -116,7 +120,11 @@ class Resources:
         Args:
             modify: Called with the current resource. Returns the action, or None if no change is needed.
         """
-        self.cloud.finish(what, self.cloud.ask(what, lambda: act(self.idle(kind, name))), seconds=seconds)
+        self.cloud.wait_for_actions(
+            description,
+            self.cloud.call_with_retries(description, lambda: modify(self.wait_until_idle(kind, name))),
+            seconds=seconds,
+        )
 
     def missing(self, nodes: Iterable[str]) -> list[tuple[Kind, str]]:
         """Return the missing resources of an environment, except the SSH key, which may predate it.
@@ -127,8 +135,8 @@ class Resources:
         names = list(nodes)
         missing: list[tuple[Kind, str]] = []
         for kind in (kind for kind in Kind if kind is not Kind.KEY):
-            existing = {resource.name: resource for resource in self.everybodys(kind)}
-            for name in names if kind in OF_A_NODE else [self.settings.environment]:
+            existing = {resource.name: resource for resource in self.list_all(kind)}
+            for name in names if kind in PER_NODE_KINDS else [self.settings.environment]:
                 if name in existing and not self.is_own(existing[name]):
                     raise InputError(
                         f"the Hetzner project has a {kind.word} {name} that was not created for this inventory: it "

@@ -16,7 +16,7 @@ from trivet.model.environment import Environment
 from trivet.model.size import SIZES, size_named
 
 PREFIX = "trivet_hetzner_"
-PAGE = "docs/how-to/hetzner.md"
+DOCS_PAGE = "docs/how-to/hetzner.md"
 ENDPOINT = "https://api.hetzner.cloud/v1"
 ENDPOINT_VARIABLE = "HCLOUD_ENDPOINT"
 """The same variable that Hetzner's own tools use."""
@@ -25,8 +25,8 @@ ID_LABEL, ENVIRONMENT_LABEL = "trivet-id", "trivet-environment"
 NETWORK = "10.0.0.0/24"
 VOLUME_GB = 50
 BALANCER_TYPE = "lb11"
-VOLUMES_GB = range(10, 10241)
-PRIVATE = tuple(map(IPv4Network, ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16")))
+VOLUME_GB_RANGE = range(10, 10241)
+PRIVATE_NETWORKS = tuple(map(IPv4Network, ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16")))
 # Host numbers in the private network. The first address is Hetzner's router.
 BALANCER_HOST, FIRST_NODE_HOST, FIRST_WEB_HOST = 5, 11, 31
 
@@ -56,13 +56,15 @@ class Settings:
         variables, where = environment.variables, f"{environment.inventory}: {PREFIX}"
         return cls(
             environment=environment.name,
-            id=_word(variables.get(f"{PREFIX}id"), f"{where}id"),
-            location=_word(variables.get(f"{PREFIX}location"), f"{where}location"),
+            id=_parse_identifier(variables.get(f"{PREFIX}id"), f"{where}id"),
+            location=_parse_identifier(variables.get(f"{PREFIX}location"), f"{where}location"),
             server_types=_server_types(variables.get(f"{PREFIX}server_types"), f"{where}server_types"),
-            network=network_of(variables.get(f"{PREFIX}network", NETWORK), f"{where}network"),
-            volume_gb=volume_gb_of(variables.get(f"{PREFIX}volume_gb", VOLUME_GB), f"{where}volume_gb"),
-            balancer_type=_word(variables.get(f"{PREFIX}balancer_type", BALANCER_TYPE), f"{where}balancer_type"),
-            endpoint=endpoint_of(variables.get(f"{PREFIX}endpoint"), f"{where}endpoint"),
+            network=parse_network(variables.get(f"{PREFIX}network", NETWORK), f"{where}network"),
+            volume_gb=parse_volume_gb(variables.get(f"{PREFIX}volume_gb", VOLUME_GB), f"{where}volume_gb"),
+            balancer_type=_parse_identifier(
+                variables.get(f"{PREFIX}balancer_type", BALANCER_TYPE), f"{where}balancer_type"
+            ),
+            endpoint=resolve_endpoint(variables.get(f"{PREFIX}endpoint"), f"{where}endpoint"),
         )
 
     def variables(self) -> dict[str, Any]:
@@ -93,30 +95,32 @@ class Settings:
         if size not in self.server_types:
             known = ", ".join(self.server_types)
             raise InputError(
-                f"{PREFIX}server_types has no server type for size {size}; it has {known}", f"add one: see {PAGE}"
+                f"{PREFIX}server_types has no server type for size {size}; it has {known}", f"add one: see {DOCS_PAGE}"
             )
         return self.server_types[size]
 
 
-def network_of(value: object, where: str) -> IPv4Network:
+def parse_network(value: object, where: str) -> IPv4Network:
     """Parse a network, and check that Hetzner accepts it."""
     try:
         network = IPv4Network(str(value))
-        if network.prefixlen <= 24 and any(network.subnet_of(private) for private in PRIVATE):
+        if network.prefixlen <= 24 and any(network.subnet_of(private) for private in PRIVATE_NETWORKS):
             return network
     except ValueError:
         pass
     raise InputError(f"{where} is {value!r}; it must be a private IPv4 network of /24 or larger, such as {NETWORK}")
 
 
-def volume_gb_of(value: object, where: str) -> int:
+def parse_volume_gb(value: object, where: str) -> int:
     """Validate a volume size in GB."""
-    if not isinstance(value, int) or value not in VOLUMES_GB:
-        raise InputError(f"{where} is {value!r}; it must be an integer from {VOLUMES_GB[0]} to {VOLUMES_GB[-1]}")
+    if not isinstance(value, int) or value not in VOLUME_GB_RANGE:
+        raise InputError(
+            f"{where} is {value!r}; it must be an integer from {VOLUME_GB_RANGE[0]} to {VOLUME_GB_RANGE[-1]}"
+        )
     return value
 
 
-def endpoint_of(value: object = None, where: str = "") -> str:
+def resolve_endpoint(value: object = None, where: str = "") -> str:
     """Return the API URL: ``value``, else ``$HCLOUD_ENDPOINT``, else Hetzner's. Plain HTTP is allowed only locally."""
     if not value:
         value, where = os.environ.get(ENDPOINT_VARIABLE) or ENDPOINT, f"${ENDPOINT_VARIABLE}"
@@ -130,9 +134,9 @@ def endpoint_of(value: object = None, where: str = "") -> str:
     raise InputError(f"{where} is {value!r}; it must be an https or a localhost URL, because it receives the token")
 
 
-def _word(value: object, where: str) -> str:
+def _parse_identifier(value: object, where: str) -> str:
     if value in (None, ""):
-        raise InputError(f"{where} is not set", f"trivet init --provider hetzner writes it: see {PAGE}")
+        raise InputError(f"{where} is not set", f"trivet init --provider hetzner writes it: see {DOCS_PAGE}")
     if not isinstance(value, str) or not re.fullmatch(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?", value):
         raise InputError(f"{where} is {value!r}; it must consist of lower-case letters and digits, without a template")
     return value
@@ -144,4 +148,4 @@ def _server_types(value: object, where: str) -> dict[str, str]:
     for size in value:
         if str(size) not in SIZES:
             raise InputError(f"{where} has size {size!r}; sizes are {', '.join(SIZES)}")
-    return {str(size): _word(name, f"{where} of size {size}") for size, name in value.items()}
+    return {str(size): _parse_identifier(name, f"{where} of size {size}") for size, name in value.items()}

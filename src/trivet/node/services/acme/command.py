@@ -13,7 +13,7 @@ from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.acme.lego import Order
-from trivet.node.services.acme.renew import renew, show
+from trivet.node.services.acme.renew import install_certificate, renew
 from trivet.node.services.application.releases import Store
 from trivet.node.specs.acme import STATE_FILE
 
@@ -35,7 +35,7 @@ def run_renew(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
             store.ready()
             record = renew(store.directory / "acme.json", order, retry=args.retry, force=args.force)
             failure = record.failure
-            changed = record.is_good(order.subject, time.time()) and show(record.pem)
+            changed = record.is_good(order.subject, time.time()) and install_certificate(record.pem)
         except (AgentError, OSError) as error:
             # Expected during a rollout. A lasting failure is reported through the age of the state file.
             return {"changed": False, "failure": str(error)}

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from trivet.node.health.facts import ServiceFacts
 
-SILENCE_SECONDS = 6 * 3600
+STALE_SECONDS = 6 * 3600
 RETRY = "trivet-agent acme renew --retry"
 
 
@@ -24,8 +24,8 @@ class AcmeFacts(ServiceFacts):
 
     def complaint(self, now: float) -> str:
         """Describe what prevents renewal. Return an empty string if nothing does."""
-        if self.looked is not None and now - self.looked > SILENCE_SECONDS:
-            return f"the certificate renewal check has not completed for over {SILENCE_SECONDS // 3600} hours"
+        if self.looked is not None and now - self.looked > STALE_SECONDS:
+            return f"the certificate renewal check has not completed for over {STALE_SECONDS // 3600} hours"
         return self.failure and f"cannot order a certificate: {self.failure}"
 
 

@@ -15,8 +15,8 @@ from trivet.node.health.formats import NODE_SETTINGS, known_keys
 from trivet.node.specs.acme import SETTINGS_FILE
 
 ORDER_SECONDS = 600
-TOLD_CHARACTERS = 500
-SHORTEST_SECRET = 8
+MAX_ERROR_CHARACTERS = 500
+MIN_SECRET_LENGTH = 8
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -90,9 +90,9 @@ def obtain(order: Order) -> str:
         return "".join(f"{line}\n" for line in pem_file.read_text(encoding="utf-8").splitlines() if line)
 
 
-def _command(order: Order, folder: Path) -> list[str]:
+def _command(order: Order, directory: Path) -> list[str]:
     # The web root is unused: HAProxy computes the challenge response.
-    challenge = ["--http", f"--http.webroot={folder}"]
+    challenge = ["--http", f"--http.webroot={directory}"]
     if order.dns_provider:
         challenge = [
             f"--dns={order.dns_provider}",
@@ -101,12 +101,12 @@ def _command(order: Order, folder: Path) -> list[str]:
         challenge += [] if order.dns_wait else ["--dns.disable-cp"]
     account = [f"--server={order.directory}", f"--email={order.email}", "--accept-tos"]
     names = [f"--domains={domain}" for domain in order.domains]
-    return ["lego", f"--path={folder}", "--key-type=ec256", "--pem", *account, *names, *challenge, "run"]
+    return ["lego", f"--path={directory}", "--key-type=ec256", "--pem", *account, *names, *challenge, "run"]
 
 
 def _reason(output: str, secrets: list[str]) -> str:
     """Return lego's last line for alerts, with secrets masked. Some providers put their token into a logged URL."""
     last = output.strip().rpartition("\n")[2].strip()
     for secret in secrets:
-        last = last.replace(secret, "…") if len(secret) >= SHORTEST_SECRET else last
-    return last[:TOLD_CHARACTERS]
+        last = last.replace(secret, "…") if len(secret) >= MIN_SECRET_LENGTH else last
+    return last[:MAX_ERROR_CHARACTERS]

@@ -65,7 +65,7 @@ def _lifetime(pem: str) -> tuple[float, float]:
     return begins, ends
 
 
-def show(pem: str, path: Path = CERTIFICATE_FILE.default) -> bool:
+def install_certificate(pem: str, path: Path = CERTIFICATE_FILE.default) -> bool:
     """Install a certificate in HAProxy without a reload, and return whether anything changed.
 
     The file is for HAProxy's next start, and is written only after HAProxy has accepted the certificate.

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from trivet.node.common.repair import Repair
-from trivet.node.common.symptom import DISTURBED_LOOKS, Symptom, View
+from trivet.node.common.symptom import TRANSIENT_CHECKS, Symptom, View
 from trivet.node.services.acme.facts import RETRY, AcmeFacts
 
 
@@ -18,7 +18,7 @@ def symptoms(view: View) -> Iterator[Symptom]:
             subject="certificate",
             problem="not renewed",
             reason=reason,
-            looks=DISTURBED_LOOKS,
+            looks=TRANSIENT_CHECKS,
             cluster_wide=bool(facts.failure),
             next_command=f"ssh {view.config.address} {RETRY}",
         )

@@ -13,7 +13,7 @@ from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.decode import decode
 from trivet.node.health.external import Deadline, NoAnswer, run
-from trivet.node.health.flags import flag_of
+from trivet.node.health.flags import parse_flag
 from trivet.node.services.application import consumers
 from trivet.node.services.application.cron.state import OPERATOR_PAUSE, PAUSED, STATUS
 from trivet.node.services.application.facts import ApplicationFacts, CronStatus
@@ -33,7 +33,7 @@ def collect(config: NodeConfig, deadline: Deadline) -> ApplicationFacts:
         )
     )
     facts = ApplicationFacts(
-        current=current(), running=running, consumers=len(consumers.running()), php_packages=packages_in_use()
+        current=current(), running=running, consumers=len(consumers.running_pids()), php_packages=packages_in_use()
     )
     # Read in a subprocess, so that a hung volume cannot block the collector.
     path = config.terms[MOUNT] / STORE / RECORD
@@ -48,19 +48,19 @@ def collect(config: NodeConfig, deadline: Deadline) -> ApplicationFacts:
     return _with_crons(facts, path.parent, deadline) if recorded else facts
 
 
-def _with_crons(found: ApplicationFacts, store: Path, deadline: Deadline) -> ApplicationFacts:
+def _with_crons(facts: ApplicationFacts, store: Path, deadline: Deadline) -> ApplicationFacts:
     """Add the cron status. It is only informational, so it is omitted if the volume is slow."""
     status, pause = str(store / STATUS), str(store / PAUSED / OPERATOR_PAUSE)
     with contextlib.suppress(NoAnswer, ValueError, TypeError):
         lines = run(["grep", "--with-filename", "--no-messages", "", status, pause], deadline).stdout.splitlines()
         files = {name: json.loads(text) for name, _, text in (line.partition(":") for line in lines)}
-        flag = flag_of(files.get(pause))
+        flag = parse_flag(files.get(pause))
         return replace(
-            found,
+            facts,
             crons=decode(CronStatus | None, files.get(status)),
             cron_pause=flag if flag.expires is not None and flag.expires > time.time() else None,
         )
-    return found
+    return facts
 
 
 COLLECT = Collect(facts=ApplicationFacts, full=collect)

@@ -112,19 +112,19 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 
 
 def run_list(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    instances = [instance.load(name) for name in instance.known()]
+    instances = [instance.load(name) for name in instance.list_names()]
     companions = {app.name for item in instances for app in item.beside}
     node = NodeConfig.from_mapping(config)
     active = next((item for item in instances if item.name == instance.current()), None)
     result: dict[str, Any] = {
         "steps": STEPS,
-        "releases": releases.present(),
+        "releases": releases.list_names(),
         "instances": {item.name: instance.is_active(item.unit) for item in instances if item.name not in companions},
         "current": instance.current(),
         "php": (active.php or node.terms[PHP_VERSION]) if active else None,
     }
     try:
-        return {**result, **releases.facts_of_store(Store(node))}
+        return {**result, **releases.store_facts(Store(node))}
     except AgentError as error:
         return {**result, "recorded": None, "error": str(error)}
 
@@ -142,7 +142,7 @@ def run_unpack(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
 def run_runtime(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     node = NodeConfig.from_mapping(config)
     inventory = InventoryPhp.read(node)
-    wanted = [Store(node).described(args.instance) if args.instance else Instance.from_dict(json.load(sys.stdin))]
+    wanted = [Store(node).load_instance(args.instance) if args.instance else Instance.from_dict(json.load(sys.stdin))]
     if args.check:
         return {"missing": php_packages.missing(wanted, inventory)}
     files = sorted(map(str, args.packages.resolve().glob("*.deb"))) if args.packages else []
@@ -156,16 +156,16 @@ def run_mounts(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
     store.ready()
     target = Instance.from_dict(json.load(sys.stdin))
     created = [
-        path for app in target.together for path in instance.make_mounts(app, hooks.account_of(app), shared=True)
+        path for app in target.together for path in instance.create_mounts(app, hooks.account_of(app), shared=True)
     ]
-    pending_release.begin(target, store)
+    pending_release.seed_settings(target, store)
     return {"made": created}
 
 
 def run_prepare(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     target = Instance.from_dict(json.load(sys.stdin))
-    _start(target, NodeConfig.from_mapping(config))
-    web.offer(target)
+    _start_with_companions(target, NodeConfig.from_mapping(config))
+    web.add_candidate(target)
     # Do not follow redirects: without static content, a real page would only log an application error.
     return {"instance": target.name, "warmed": [page.to_dict() for page in web.warm(target, redirects=0)]}
 
@@ -174,46 +174,46 @@ def run_restore(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
     """Start a previous instance, unpacking it from the shared volume if this node does not have it."""
     node = NodeConfig.from_mapping(config)
     store = Store(node)
-    target = store.described(args.instance)
+    target = store.load_instance(args.instance)
     for app in target.together:
         releases.unpack(store, app.release, app.archive_sha256)
-    _start(target, node)
-    web.offer(target)
+    _start_with_companions(target, node)
+    web.add_candidate(target)
     return {"instance": target.name, "warmed": [page.to_dict() for page in web.warm(target)]}
 
 
-def _start(found: Instance, node: NodeConfig) -> None:
+def _start_with_companions(target: Instance, node: NodeConfig) -> None:
     """Start an instance and its companions.
 
     An unchanged companion may already be serving traffic, so its files are not rewritten.
     """
     store, inventory = Store(node), InventoryPhp.read(node)
-    php_packages.install([found], inventory)
-    _start_one(found, store, inventory)
-    known = instance.known()
-    for app in found.beside:
+    php_packages.install([target], inventory)
+    _start_instance(target, store, inventory)
+    known = instance.list_names()
+    for app in target.beside:
         if app.name not in known or not instance.is_active(app.unit) or instance.load(app.name) != app:
-            _start_one(app, store, inventory)
+            _start_instance(app, store, inventory)
 
 
-def _start_one(found: Instance, store: Store, inventory: InventoryPhp) -> None:
-    if not found.code.is_dir():
-        raise AgentError(f"release {found.release} is not unpacked on this node")
-    releases.make_mount_points(found)
-    account = hooks.account_of(found)
-    instance.make_mounts(found, account, shared=False)
-    generated.fetch(found, store)
-    instance.write(found, account[1])
-    php.link_settings(found, inventory)
+def _start_instance(target: Instance, store: Store, inventory: InventoryPhp) -> None:
+    if not target.code.is_dir():
+        raise AgentError(f"release {target.release} is not unpacked on this node")
+    releases.create_mount_points(target)
+    account = hooks.account_of(target)
+    instance.create_mounts(target, account, shared=False)
+    generated.fetch(target, store)
+    instance.write(target, account[1])
+    php.link_settings(target, inventory)
     with contextlib.suppress(AgentError):
-        run_command(["systemctl", "reset-failed", found.unit], 30.0)
+        run_command(["systemctl", "reset-failed", target.unit], 30.0)
     try:
-        run_command(["systemctl", "start", found.unit], START_SECONDS)
+        run_command(["systemctl", "start", target.unit], START_SECONDS)
     except AgentError as error:
-        raise AgentError(f"{found.unit} failed to start: {_last_words(found.unit)}") from error
+        raise AgentError(f"{target.unit} failed to start: {_last_log_lines(target.unit)}") from error
 
 
-def _last_words(unit: str) -> str:
+def _last_log_lines(unit: str) -> str:
     argv = ["journalctl", f"_SYSTEMD_UNIT={unit}", "--lines=3", "--output=cat", "--no-pager"]
     lines = run_command(argv, 30.0).stdout.splitlines()
     return "; ".join(line.strip() for line in lines if line.strip()) or f"journalctl -u {unit}"
@@ -250,7 +250,7 @@ def run_take(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
     store = Store(NodeConfig.from_mapping(config))
     return {
         "instance": args.instance,
-        "changed": pending_release.take(instance.load(args.instance), store, is_return=args.is_return),
+        "changed": pending_release.publish(instance.load(args.instance), store, is_rollback=args.is_return),
     }
 
 
@@ -262,10 +262,12 @@ def run_command_line(args: argparse.Namespace, _config: Mapping[str, Any]) -> di
     target = instance.load(name)
     unit = f"trivet-run-{time.time_ns()}.service"
     for path in args.built:
-        instance.need_mount_point(target, path, hooks.account_of(target))
-    bind_mounts = (instance.built(target, path) for path in args.built)
-    argv = hooks.within(target, unit, args.timeout, [hooks.SHELL, "-c", hooks.shell_line(args.words)], *bind_mounts)
-    code, last_lines = hooks.shown(argv, args.timeout)
+        instance.ensure_mount_point(target, path, hooks.account_of(target))
+    bind_mounts = (instance.built_file_setting(target, path) for path in args.built)
+    argv = hooks.instance_command(
+        target, unit, args.timeout, [hooks.SHELL, "-c", hooks.shell_line(args.words)], *bind_mounts
+    )
+    code, last_lines = hooks.run_streaming(argv, args.timeout)
     return {"instance": name, "code": code, "last": last_lines}
 
 
@@ -286,31 +288,31 @@ def run_retire(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
     if instance.current() != args.instance:
         raise AgentError(f"the active instance on this node is {instance.current()}, not {args.instance}")
     active = instance.load(args.instance).together
-    stopped = [name for name in instance.known() if name not in {app.name for app in active}]
+    stopped = [name for name in instance.list_names() if name not in {app.name for app in active}]
     for name in stopped:
         workers.stop(instance.load(name))
         instance.stop(name)
     removed = releases.prune({app.release for app in active})
-    surplus = pending_release.surplus(stopped)
+    surplus = pending_release.expired_instances(stopped)
     for name in stopped:
         if name in surplus or instance.load(name).release in removed:
             instance.remove(name)
             generated.remove(name)
     store = Store(NodeConfig.from_mapping(config))
     store.prune()
-    pending_release.settled(instance.load(args.instance), store)
+    pending_release.finalize(instance.load(args.instance), store)
     return {"ended": stopped, "removed": removed}
 
 
 def run_discard(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    web.withdraw()
+    web.remove_candidate()
     active_name = instance.current()
     active_names = {app.name for app in instance.load(active_name).together} - {args.instance} if active_name else set()
-    if args.instance in instance.known():
+    if args.instance in instance.list_names():
         target = instance.load(args.instance)
         for app in target.together:
             hooks.stop_hooks(app)
-        pending_release.give_back(target, Store(NodeConfig.from_mapping(config)))
+        pending_release.revert(target, Store(NodeConfig.from_mapping(config)))
         for app in target.together:
             if app.name not in active_names:
                 instance.remove(app.name)
@@ -332,17 +334,17 @@ def run_sync(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
                 raise
             time.sleep(POLL_SECONDS)
     inventory = InventoryPhp.read(node)
-    repointed = php_packages.follow_inventory(inventory)
+    repointed = php_packages.apply_inventory(inventory)
     if wanted is None:
         return {"deployed": False, "changed": repointed}
-    installed, warnings = _install_kept(wanted, store, node, inventory)
+    installed, warnings = _install_retained_php(wanted, store, node, inventory)
     changed = False
     for app in wanted.together:
         changed |= releases.unpack(store, app.release, app.archive_sha256)
         changed |= not instance.is_active(app.unit)
-    if changed or not {app.name for app in wanted.together} <= set(instance.known()):
-        _start(wanted, node)
-    if instance.current() != wanted.name or not web.serves(wanted, node):
+    if changed or not {app.name for app in wanted.together} <= set(instance.list_names()):
+        _start_with_companions(wanted, node)
+    if instance.current() != wanted.name or not web.is_configured(wanted, node):
         web.serve(wanted, node)
         changed = True
     changed |= bool([worker for app in wanted.together for worker in workers.start(app)])
@@ -350,7 +352,7 @@ def run_sync(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
     return {"deployed": True, "changed": changed, "instance": wanted.name, "installed": installed, "warnings": warnings}
 
 
-def _install_kept(
+def _install_retained_php(
     wanted: Instance, store: Store, node: NodeConfig, inventory: InventoryPhp
 ) -> tuple[list[str], list[str]]:
     """Install the PHP packages of every retained release. Return the installed packages and any warnings.
@@ -361,7 +363,7 @@ def _install_kept(
     installed = php_packages.install([wanted], inventory)
     warnings = php_packages.add_monitoring([wanted], inventory, profiler=bool(installed))
     if installed:
-        _reload_serving(node, inventory)
+        _reload_active(node, inventory)
     retained = store.kept()
     try:
         if for_rollback := php_packages.install(retained, inventory):
@@ -375,18 +377,18 @@ def _install_kept(
 
 def run_rest(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     ended = cron_units.stop_all()
-    return {"crons": ended, "workers": [worker for app in _serving() for worker in workers.stop(app)]}
+    return {"crons": ended, "workers": [worker for app in _active_instances() for worker in workers.stop(app)]}
 
 
 def run_work(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    return {"workers": [worker for app in _serving() for worker in workers.start(app)]}
+    return {"workers": [worker for app in _active_instances() for worker in workers.start(app)]}
 
 
 def run_end_consumers(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    return {"ended": consumers.end()}
+    return {"ended": consumers.terminate()}
 
 
-def _serving() -> tuple[Instance, ...]:
+def _active_instances() -> tuple[Instance, ...]:
     """Return the active instance and its companions; empty before the first deploy."""
     name = instance.current()
     return instance.load(name).together if name else ()
@@ -395,18 +397,18 @@ def _serving() -> tuple[Instance, ...]:
 def run_reload(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     node = NodeConfig.from_mapping(config)
     inventory = InventoryPhp.read(node)
-    running = [app for app in _serving() if instance.is_active(app.unit)]
+    running = [app for app in _active_instances() if instance.is_active(app.unit)]
     if not running:
         return {"reloaded": None}
-    php_packages.follow_inventory(inventory)
+    php_packages.apply_inventory(inventory)
     php_packages.install(running, inventory)
     warnings = php_packages.add_monitoring(running, inventory, profiler=True)
-    _reload_serving(node, inventory)
+    _reload_active(node, inventory)
     return {"reloaded": instance.current(), "warnings": warnings}
 
 
-def _reload_serving(node: NodeConfig, inventory: InventoryPhp) -> None:
-    running = [app for app in _serving() if instance.is_active(app.unit)]
+def _reload_active(node: NodeConfig, inventory: InventoryPhp) -> None:
+    running = [app for app in _active_instances() if instance.is_active(app.unit)]
     for app in running:
         php.link_settings(app, inventory)
     if running:
@@ -414,7 +416,7 @@ def _reload_serving(node: NodeConfig, inventory: InventoryPhp) -> None:
 
 
 def run_stop(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    instances = [instance.load(name) for name in instance.known()]
+    instances = [instance.load(name) for name in instance.list_names()]
     running = [app for app in instances if instance.is_active(app.unit)]
     # Stop workers first: they can take minutes to exit.
     stopped_workers = [worker for app in instances for worker in workers.stop(app)]

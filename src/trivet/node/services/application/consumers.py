@@ -16,7 +16,7 @@ COMMAND = b"queue:consumers:start"
 PROCESSES = Path("/proc")
 
 
-def running(processes: Path = PROCESSES) -> tuple[int, ...]:
+def running_pids(processes: Path = PROCESSES) -> tuple[int, ...]:
     """Return the PIDs of consumers started by a cron or worker. Manually started ones are excluded."""
     return tuple(sorted(int(directory.name) for directory in processes.glob("[0-9]*") if _is_consumer(directory)))
 
@@ -30,8 +30,8 @@ def _is_consumer(process: Path) -> bool:
     return False
 
 
-def end() -> int:
-    pids = running()
+def terminate() -> int:
+    pids = running_pids()
     for pid in pids:
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, signal.SIGTERM)

@@ -15,7 +15,7 @@ IMPORT = r"Magento\MagentoCloud\Step\Deploy\InstallUpdate\Install\ConfigImport"
 """Runs ``app:config:import``, the last step of ``setup:upgrade``. Needed because earlier steps rewrite ``env.php``."""
 PROGRAM = r"(php\s+(-d\s*\S+\s+)*)?[\w./]*\bece-tools\s+"
 CALL = re.compile(rf"{PROGRAM}(deploy|run\s+scenario/deploy\.xml)(?![\w./:-])")
-OWN_SCENARIO = re.compile(rf"{PROGRAM}(deploy|run)\b")
+ANY_SCENARIO = re.compile(rf"{PROGRAM}(deploy|run)\b")
 BUILD = re.compile(rf"{PROGRAM}(build(:generate|:transfer)?|run\s+scenario/build/(generate|transfer)\.xml)")
 DESCRIBE = re.compile(rf"{PROGRAM}schema:generate(\s*\|\|\s*true)?")
 """Generates the documentation of ``.magento.env.yaml``; reads no project files."""
@@ -30,7 +30,7 @@ def only_builds(hook: str) -> bool:
 
 def runs_scenario(hook: str) -> bool:
     """Return whether a hook runs the deploy scenario and does not call ``setup:upgrade`` itself."""
-    return any(map(CALL.search, hook_text.commands(hook))) and not hook_text.upgrades(hook)
+    return any(map(CALL.search, hook_text.commands(hook))) and not hook_text.calls_upgrade(hook)
 
 
 def is_scenario(hook: str) -> bool:
@@ -42,7 +42,7 @@ def is_scenario(hook: str) -> bool:
 def always_upgrades(hook: str) -> bool:
     """Return whether a hook runs ``setup:upgrade`` unconditionally, or runs a scenario that might."""
     commands = "\n".join(hook_text.commands(hook))
-    return bool(OWN_SCENARIO.search(commands)) or ("setup:up" in commands and "setup:db:status" not in commands)
+    return bool(ANY_SCENARIO.search(commands)) or ("setup:up" in commands and "setup:db:status" not in commands)
 
 
 def is_known(scenario: bytes) -> bool:
@@ -55,7 +55,7 @@ def is_known(scenario: bytes) -> bool:
     return {UPGRADE, IMPORT} <= items and set(STATIC_STEPS) <= {step.get("name") for step in root}
 
 
-def shortened(scenario: bytes, *, upgrade: bool, static: bool) -> str:
+def reduce_scenario(scenario: bytes, *, upgrade: bool, static: bool) -> str:
     root = ElementTree.fromstring(scenario)
     if not static:
         root[:] = [step for step in root if step.get("name") not in STATIC_STEPS]
@@ -65,7 +65,7 @@ def shortened(scenario: bytes, *, upgrade: bool, static: bool) -> str:
     return ElementTree.tostring(root, encoding="unicode")
 
 
-def static_alone(scenario: bytes) -> str:
+def static_only_scenario(scenario: bytes) -> str:
     root = ElementTree.fromstring(scenario)
     root[:] = [step for step in root if step.get("name") in STATIC_STEPS]
     return ElementTree.tostring(root, encoding="unicode")

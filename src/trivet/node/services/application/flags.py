@@ -3,19 +3,19 @@
 
 from __future__ import annotations
 
-from trivet.node.common.listed_flags import CLUSTER, Config, FlagKind, Listed
+from trivet.node.common.listed_flags import CLUSTER, Config, FlagKind, ListedFlag
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application.cron.state import CHANGE_PAUSE, CronState
 from trivet.node.services.application.releases import Store
 
 
-def look_pauses(config: Config) -> list[Listed]:
+def list_pauses(config: Config) -> list[ListedFlag]:
     """List the cron pause, if set. The list is empty if the shared volume is not mounted."""
     flag = _state(config).pauses.read(CHANGE_PAUSE)
     if flag is None:
         return []
     return [
-        Listed(
+        ListedFlag(
             kind="cron pause",
             subject=CHANGE_PAUSE,
             owner=flag.owner,
@@ -27,7 +27,7 @@ def look_pauses(config: Config) -> list[Listed]:
     ]
 
 
-def undo_pause(name: str, config: Config) -> str:
+def clear_pause(name: str, config: Config) -> str:
     return "resumed" if _state(config).pauses.clear(name) else "already cleared"
 
 
@@ -35,4 +35,4 @@ def _state(config: Config) -> CronState:
     return CronState(Store(NodeConfig.from_mapping(config)).directory)
 
 
-FLAGS = {"cron pause": FlagKind(look_pauses, undo_pause)}
+FLAGS = {"cron pause": FlagKind(list_pauses, clear_pause)}

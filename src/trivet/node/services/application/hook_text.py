@@ -14,5 +14,5 @@ def commands(hook: str) -> list[str]:
     return [line for line in lines if line and not line.startswith("#") and not SHELL_OPTIONS.fullmatch(line)]
 
 
-def upgrades(hook: str) -> bool:
+def calls_upgrade(hook: str) -> bool:
     return any("setup:up" in line for line in commands(hook))

@@ -17,19 +17,19 @@ from typing import Any
 
 from trivet.node.common.command import run_command, transient
 from trivet.node.common.errors import AgentError
-from trivet.node.services.application.instance import Instance, command_line, is_active, namespace
+from trivet.node.services.application.instance import Instance, is_active, mount_settings, php_cli_settings
 from trivet.node.specs.application import HOME
 
 SHELL = "/bin/bash"
 """The shell used on Magento Cloud clusters (ece-tools pull request 789)."""
-WAITED_FOR = ("--collect", "--wait", "--pipe")
+WAIT_OPTIONS = ("--collect", "--wait", "--pipe")
 POLL_SECONDS = 0.2
 READ_BYTES = 65536
-NOTHING: Mapping[str, str] = {}
-ANSWER = "\ntrivet-answer:"
+NO_OVERRIDES: Mapping[str, str] = {}
+RESULT_MARKER = "\ntrivet-answer:"
 """Marks the start of a PHP program's result, because its libraries may also print output."""
 LAST_LINES = 3
-LONGEST_LINE = 200
+MAX_LINE_LENGTH = 200
 """Maximum characters kept per line. A command's usage text can be thousands of characters on one line."""
 
 
@@ -38,7 +38,7 @@ def unit_of(instance: Instance, hook: str) -> str:
     return f"trivet-hook-{hook}-{instance.name}.service"
 
 
-def run_hook(instance: Instance, hook: str, seconds: float, seen: Mapping[str, str] = NOTHING) -> None:
+def run_hook(instance: Instance, hook: str, seconds: float, overrides: Mapping[str, str] = NO_OVERRIDES) -> None:
     """Run a hook, if the instance defines it, and stream its output to standard error.
 
     A run left over from an earlier runner is awaited and then repeated. Its outcome is unknown, and hooks must be
@@ -51,28 +51,28 @@ def run_hook(instance: Instance, hook: str, seconds: float, seen: Mapping[str, s
         AgentError: The hook failed or timed out.
     """
     if hook in instance.hooks:
-        run_script(instance, hook, instance.hooks[hook], seconds, seen)
+        run_script(instance, hook, instance.hooks[hook], seconds, overrides)
 
 
-def run_script(instance: Instance, hook: str, script: str, seconds: float, seen: Mapping[str, str]) -> None:
+def run_script(instance: Instance, hook: str, script: str, seconds: float, overrides: Mapping[str, str]) -> None:
     unit = unit_of(instance, hook)
-    wait_for_earlier(instance, hook, seconds)
-    argv = within(instance, unit, seconds, [SHELL, "-c", script], seen=seen)
-    code, last_lines = shown(argv, seconds)
+    wait_for_previous_run(instance, hook, seconds)
+    argv = instance_command(instance, unit, seconds, [SHELL, "-c", script], overrides=overrides)
+    code, last_lines = run_streaming(argv, seconds)
     if code != 0:
         raise AgentError(f"the {hook} hook failed with status code {code}" + (f": {last_lines}" if last_lines else ""))
 
 
-def ask_php(instance: Instance, program: str, seconds: float, *properties: str) -> dict[str, Any]:
+def evaluate_php(instance: Instance, program: str, seconds: float, *properties: str) -> dict[str, Any]:
     """Run PHP code in the hook environment and return the value it assigns to ``$answer``.
 
     Raises:
         AgentError: The code failed. The message contains its last lines of output.
     """
     error_handler = "set_exception_handler(function ($error) { echo PHP_EOL, $error->getMessage(); exit(1); });"
-    print_result = f"echo {json.dumps(ANSWER)}, json_encode((object) $answer, JSON_THROW_ON_ERROR), PHP_EOL;"
+    print_result = f"echo {json.dumps(RESULT_MARKER)}, json_encode((object) $answer, JSON_THROW_ON_ERROR), PHP_EOL;"
     unit = f"trivet-run-{time.time_ns()}.service"
-    argv = within(
+    argv = instance_command(
         instance,
         unit,
         seconds,
@@ -80,7 +80,7 @@ def ask_php(instance: Instance, program: str, seconds: float, *properties: str) 
         *properties,
     )
     result = subprocess.run(argv, stdin=subprocess.DEVNULL, capture_output=True, check=False)
-    other_output, marker, payload = result.stdout.partition(ANSWER.encode())
+    other_output, marker, payload = result.stdout.partition(RESULT_MARKER.encode())
     if result.returncode != 0 or not marker:
         last_lines = LastLines()
         last_lines.take(result.stderr + other_output)
@@ -106,14 +106,14 @@ def as_user(user: str, *words: str) -> list[str]:
     return ["setpriv", f"--reuid={user}", f"--regid={user}", "--init-groups", "--no-new-privs", *words]
 
 
-def within(
+def instance_command(
     instance: Instance,
     unit: str,
     seconds: float | None,
-    words: Sequence[str],
+    argv: Sequence[str],
     *properties: str,
-    ways: Sequence[str] = WAITED_FOR,
-    seen: Mapping[str, str] = NOTHING,
+    run_options: Sequence[str] = WAIT_OPTIONS,
+    overrides: Mapping[str, str] = NO_OVERRIDES,
 ) -> list[str]:
     """Build the systemd-run command that runs a program inside an instance. Arguments are passed literally.
 
@@ -133,20 +133,20 @@ def within(
         *([f"RuntimeMaxSec={seconds:.0f}"] if seconds is not None else []),
         "NoNewPrivileges=yes",
         "PrivateTmp=yes",
-        *command_line(instance),
-        *namespace(instance, seen),
+        *php_cli_settings(instance),
+        *mount_settings(instance, overrides),
         *properties,
     )
     options = [f"--property={item}" for item in settings]
-    return transient([*ways, f"--unit={unit}", *options], *words)
+    return transient([*run_options, f"--unit={unit}", *options], *argv)
 
 
-def shell_line(words: Sequence[str]) -> str:
+def shell_line(argv: Sequence[str]) -> str:
     """Quote arguments as a bash command line.
 
     systemd accepts only UTF-8 arguments, so other bytes are escaped as ``$'\\xff'``.
     """
-    return " ".join(map(_quoted, words))
+    return " ".join(map(_quoted, argv))
 
 
 def _quoted(word: str) -> str:
@@ -155,7 +155,7 @@ def _quoted(word: str) -> str:
     return "$'" + "".join(f"\\x{byte:02x}" for byte in os.fsencode(word)) + "'"
 
 
-def shown(words: Sequence[str], seconds: float) -> tuple[int, str]:
+def run_streaming(argv: Sequence[str], seconds: float) -> tuple[int, str]:
     """Run a command and stream its output to standard error.
 
     Returns:
@@ -163,7 +163,7 @@ def shown(words: Sequence[str], seconds: float) -> tuple[int, str]:
     """
     last_lines = LastLines()
     with subprocess.Popen(
-        list(words),
+        list(argv),
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
@@ -182,35 +182,35 @@ class LastLines:
     """The last non-empty lines of a stream, truncated for use in a message."""
 
     def __init__(self) -> None:
-        self._whole: list[str] = []
-        self._begun = b""
+        self._lines: list[str] = []
+        self._partial = b""
 
     def take(self, chunk: bytes) -> None:
         """Add a chunk of output. A carriage return also ends a line."""
         first, *others = re.split(rb"[\r\n]", chunk)
         self._add(first)
         for piece in others:
-            self._close()
+            self._finish_line()
             self._add(piece)
 
     def end(self) -> str:
         """Return the retained lines, including an unterminated last line."""
-        self._close()
-        return "; ".join(self._whole)
+        self._finish_line()
+        return "; ".join(self._lines)
 
     def _add(self, piece: bytes) -> None:
         # A character is at most four bytes. One extra character reveals that the line was truncated.
-        remaining = 4 * (LONGEST_LINE + 1) - len(self._begun)
-        self._begun += (piece if self._begun else piece.lstrip())[:remaining]
+        remaining = 4 * (MAX_LINE_LENGTH + 1) - len(self._partial)
+        self._partial += (piece if self._partial else piece.lstrip())[:remaining]
 
-    def _close(self) -> None:
-        if text := self._begun.decode(errors="replace").strip():
-            shortened = text if len(text) <= LONGEST_LINE else f"{text[:LONGEST_LINE]}…"
-            self._whole = [*self._whole[-LAST_LINES + 1 :], shortened]
-        self._begun = b""
+    def _finish_line(self) -> None:
+        if text := self._partial.decode(errors="replace").strip():
+            shortened = text if len(text) <= MAX_LINE_LENGTH else f"{text[:MAX_LINE_LENGTH]}…"
+            self._lines = [*self._lines[-LAST_LINES + 1 :], shortened]
+        self._partial = b""
 
 
-def wait_for_earlier(instance: Instance, hook: str, seconds: float) -> None:
+def wait_for_previous_run(instance: Instance, hook: str, seconds: float) -> None:
     unit = unit_of(instance, hook)
     deadline = time.monotonic() + seconds
     while is_active(unit):

@@ -20,23 +20,23 @@ from typing import Any
 from trivet.node.common.command import run_command
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import hooks, logs
-from trivet.node.services.application.cron.scheduler import serving
+from trivet.node.services.application.cron.scheduler import active_instance
 from trivet.node.services.application.cron.state import CronState
 from trivet.node.services.application.releases import Store
 
 DAY_SECONDS = 86400
-KEPT_DAYS = 30
-LARGEST_LOG_MIB = 100
-EXPIRY_DAYS = {"var/locks": 1, "var/report": KEPT_DAYS}
+RETENTION_DAYS = 30
+MAX_LOG_MIB = 100
+EXPIRY_DAYS = {"var/locks": 1, "var/report": RETENTION_DAYS}
 STAMP = ".trivet-expired"
 LOGROTATE_STATE = ".trivet-logrotate"
 LOGROTATE_SECONDS = 3000.0
 # copytruncate: a queue consumer keeps its log open for days.
 LOGROTATE = f"""{{pattern}} {{{{
     daily
-    maxsize {LARGEST_LOG_MIB}M
-    rotate {KEPT_DAYS}
-    maxage {KEPT_DAYS}
+    maxsize {MAX_LOG_MIB}M
+    rotate {RETENTION_DAYS}
+    maxage {RETENTION_DAYS}
     missingok
     notifempty
     compress
@@ -52,13 +52,13 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 def run(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Clean up the active instance's mounts. The process switches to the application's user."""
     node = NodeConfig.from_mapping(config)
-    store, active = Store(node), serving()
+    store, active = Store(node), active_instance()
     if active is None:
         return {"removed": 0}
     has_shared = CronState(store.directory).holder() == node.name
 
-    def is_ours(folder: Path) -> bool:
-        return (has_shared or not folder.is_relative_to(store.mount)) and folder.is_dir()
+    def is_ours(directory: Path) -> bool:
+        return (has_shared or not directory.is_relative_to(store.mount)) and directory.is_dir()
 
     # Drop root privileges: the application can place symlinks in its directories.
     user, group = hooks.account_of(active)
@@ -70,46 +70,48 @@ def run(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
         for name, days in EXPIRY_DAYS.items():
             if (directory := app.on_node(name)) and is_ours(directory):
                 removed += expire_daily(directory, days)
-    for directory in filter(is_ours, dict.fromkeys(path for app in active.together for path in logs.own_folders(app))):
+    for directory in filter(
+        is_ours, dict.fromkeys(path for app in active.together for path in logs.app_log_directories(app))
+    ):
         rotate(directory)
     return {"removed": removed}
 
 
-def rotate(folder: Path) -> None:
+def rotate(directory: Path) -> None:
     """Rotate the logs in a directory. The state file is stored there, because another node may do the next run."""
     with tempfile.NamedTemporaryFile("w", encoding="utf-8") as rules:
-        rules.write(LOGROTATE.format(pattern=f'"{folder}/*.log"'))
+        rules.write(LOGROTATE.format(pattern=f'"{directory}/*.log"'))
         rules.flush()
-        run_command(["logrotate", f"--state={folder / LOGROTATE_STATE}", rules.name], LOGROTATE_SECONDS)
+        run_command(["logrotate", f"--state={directory / LOGROTATE_STATE}", rules.name], LOGROTATE_SECONDS)
 
 
-def expire_daily(folder: Path, days: int) -> int:
+def expire_daily(directory: Path, days: int) -> int:
     """Once a day, remove old files that no process has locked. Return how many were removed."""
     with contextlib.suppress(FileNotFoundError):
-        if (folder / STAMP).stat().st_mtime > time.time() - DAY_SECONDS:
+        if (directory / STAMP).stat().st_mtime > time.time() - DAY_SECONDS:
             return 0
-    (folder / STAMP).touch()
+    (directory / STAMP).touch()
     cutoff = time.time() - days * DAY_SECONDS
-    return sum(_remove_unused(path, cutoff) for path in _old_files(folder, cutoff))
+    return sum(_remove_unused(path, cutoff) for path in _old_files(directory, cutoff))
 
 
-def _old_files(folder: Path, before: float) -> Iterator[Path]:
-    with os.scandir(folder) as entries:
+def _old_files(directory: Path, cutoff: float) -> Iterator[Path]:
+    with os.scandir(directory) as entries:
         for entry in entries:
             # The application removes files too.
             with contextlib.suppress(FileNotFoundError):
                 status = entry.stat(follow_symlinks=False)
                 if stat.S_ISDIR(status.st_mode):
-                    yield from _old_files(Path(entry.path), before)
-                elif stat.S_ISREG(status.st_mode) and status.st_mtime < before and not entry.name.startswith("."):
+                    yield from _old_files(Path(entry.path), cutoff)
+                elif stat.S_ISREG(status.st_mode) and status.st_mtime < cutoff and not entry.name.startswith("."):
                     yield Path(entry.path)
 
 
-def _remove_unused(path: Path, before: float) -> bool:
+def _remove_unused(path: Path, cutoff: float) -> bool:
     with contextlib.suppress(BlockingIOError, FileNotFoundError, PermissionError), path.open("rb") as file:
         fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
         # Magento truncates a lock file just before it locks it.
-        if os.fstat(file.fileno()).st_mtime < before:
+        if os.fstat(file.fileno()).st_mtime < cutoff:
             path.unlink()
             return True
     return False

@@ -26,7 +26,7 @@ CURRENT = "current"
 DESCRIPTION = "instance.json"
 PHP_SETTINGS = "php"
 """Instance subdirectory that the application's user can read, because command-line PHP runs as that user."""
-SCAN_FOLDERS = {"cli": "cli.d", "fpm": "fpm.d"}
+SCAN_DIRECTORIES = {"cli": "cli.d", "fpm": "fpm.d"}
 """Instance subdirectories with symlinks to its extensions and the node's PHP settings, by SAPI."""
 BIN = "bin"
 """Instance subdirectory that comes first in the ``PATH`` of its processes."""
@@ -184,11 +184,11 @@ class Instance:
                 raise AgentError(f"the path of mount {mount.target!r} contains a control character")
 
 
-def known() -> list[str]:
+def list_names() -> list[str]:
     return sorted(path.name for path in INSTANCES.default.glob("*") if NAME.fullmatch(path.name) and path.is_dir())
 
 
-def made_at(name: str) -> float:
+def created_at(name: str) -> float:
     return (INSTANCES.default / name).stat().st_mtime
 
 
@@ -201,11 +201,11 @@ def current() -> str | None:
 def load(name: str) -> Instance:
     path = INSTANCES.default / name / DESCRIPTION
     if not NAME.fullmatch(name) or not path.is_file():
-        raise AgentError(f"this node has no instance {name} (available: {', '.join(known()) or 'none'})")
+        raise AgentError(f"this node has no instance {name} (available: {', '.join(list_names()) or 'none'})")
     return Instance.from_dict(json.loads(path.read_text(encoding="utf-8")))
 
 
-def write(instance: Instance, group: int) -> None:
+def write(instance: Instance, gid: int) -> None:
     """Write an instance's files and systemd drop-in, replacing existing ones. ``gid`` is its user's group."""
     INSTANCES.default.mkdir(mode=0o755, parents=True, exist_ok=True)
     staged = INSTANCES.default / f".{instance.name}"
@@ -225,7 +225,7 @@ def write(instance: Instance, group: int) -> None:
         path.write_text(text, encoding="utf-8")
         path.chmod(0o600)
         if path.parent.name == PHP_SETTINGS:
-            os.chown(path, -1, group)
+            os.chown(path, -1, gid)
             path.chmod(0o640)
     (staged / BIN).mkdir()
     (staged / BIN).chmod(0o755)
@@ -239,20 +239,20 @@ def write(instance: Instance, group: int) -> None:
 def _write_drop_in(instance: Instance) -> None:
     directory = UNITS / f"{instance.unit}.d"
     directory.mkdir(exist_ok=True)
-    text = "\n".join(["[Service]", *unit_lines([*namespace(instance), *_php_fpm(instance)]), ""])
+    text = "\n".join(["[Service]", *unit_lines([*mount_settings(instance), *_php_fpm_settings(instance)]), ""])
     path = directory / "mounts.conf"
     if not path.exists() or path.read_text(encoding="utf-8") != text:
         path.write_text(text, encoding="utf-8")
         run_command(["systemctl", "daemon-reload"], 60.0)
 
 
-def _php_fpm(instance: Instance) -> list[str]:
+def _php_fpm_settings(instance: Instance) -> list[str]:
     """Return the unit settings that replace the inventory's PHP-FPM with the instance's version."""
     if not instance.php:
         return []
     directory = instance.directory
     return [
-        f"Environment=PHP_INI_SCAN_DIR={directory}/{SCAN_FOLDERS['fpm']}:{directory}/{PHP_SETTINGS}",
+        f"Environment=PHP_INI_SCAN_DIR={directory}/{SCAN_DIRECTORIES['fpm']}:{directory}/{PHP_SETTINGS}",
         "ExecStart=",
         f"ExecStart=/usr/sbin/php-fpm{instance.php} --nodaemonize --fpm-config {directory}/php-fpm.conf",
     ]
@@ -263,35 +263,35 @@ def unit_lines(settings: Iterable[str]) -> list[str]:
     return [setting.replace("%", "%%") for setting in settings]
 
 
-def namespace(instance: Instance, seen: Mapping[str, str] | None = None) -> list[str]:
+def mount_settings(instance: Instance, overrides: Mapping[str, str] | None = None) -> list[str]:
     """Return the unit settings that mount an instance's code and writable directories.
 
     Args:
         overrides: Directories to mount instead of, or inside, the instance's mounts, by target path.
     """
-    folders = {mount.target: mount.source for mount in instance.mounts} | dict(seen or {})
-    mounts = [f"BindPaths={path_word(source)}:{path_word(target)}" for target, source in folders.items()]
+    folders = {mount.target: mount.source for mount in instance.mounts} | dict(overrides or {})
+    mounts = [f"BindPaths={quote_path(source)}:{quote_path(target)}" for target, source in folders.items()]
     shared_memory = f"TemporaryFileSystem=/dev/shm:size={SHARED_MEMORY_MIB}M,mode=1777"
     return [f"BindReadOnlyPaths={instance.code}:{HOME}", *mounts, shared_memory]
 
 
-def path_word(path: str) -> str:
+def quote_path(path: str) -> str:
     """Quote a path for a unit setting whose fields are separated by spaces and colons."""
     if not re.search(r"""[\s:'"\\]""", path):
         return path
     return '"' + re.sub(r'(["\\])', r"\\\1", path) + '"'
 
 
-def command_line(instance: Instance) -> list[str]:
+def php_cli_settings(instance: Instance) -> list[str]:
     """Return the unit settings that give command-line PHP the application's PHP settings.
 
     An empty first entry selects PHP's compiled-in scan directory (PHP manual, *Scan directories*).
     """
-    extensions = f"{instance.directory}/{SCAN_FOLDERS['cli']}" if instance.php else ""
+    extensions = f"{instance.directory}/{SCAN_DIRECTORIES['cli']}" if instance.php else ""
     return [f"Environment=PHP_INI_SCAN_DIR={extensions}:{instance.directory}/{PHP_SETTINGS}"]
 
 
-def built(instance: Instance, path: str) -> str:
+def built_file_setting(instance: Instance, path: str) -> str:
     """Return the unit setting that mounts the build's copy of a file over the one in a writable mount.
 
     ece-tools stores such files in ``init/``, and its deploy hook copies them into the mount. The setting has no effect
@@ -300,7 +300,7 @@ def built(instance: Instance, path: str) -> str:
     return f"BindReadOnlyPaths=-{instance.code}/{BUILT}/{path}:{HOME}/{path}"
 
 
-def need_mount_point(instance: Instance, path: str, account: tuple[int, int]) -> None:
+def ensure_mount_point(instance: Instance, path: str, account: tuple[int, int]) -> None:
     """Create the mount point for :func:`built_file_setting`. systemd would create it as root, unwritable by hooks."""
     target = f"{HOME}/{path}"
     enclosing = [mount for mount in instance.mounts if target.startswith(f"{mount.target}/")]
@@ -344,7 +344,7 @@ def remove(name: str) -> None:
     shutil.rmtree(INSTANCES.default / f".{name}", ignore_errors=True)
 
 
-def make_mounts(instance: Instance, account: tuple[int, int], *, shared: bool) -> list[str]:
+def create_mounts(instance: Instance, account: tuple[int, int], *, shared: bool) -> list[str]:
     """Create missing mount directories and return their paths.
 
     Args:
@@ -358,10 +358,10 @@ def make_mounts(instance: Instance, account: tuple[int, int], *, shared: bool) -
             path.mkdir(mode=0o775, parents=True)
             os.chown(path, *account)
             created.append(str(path))
-    return created + _made_points(instance, account, shared=shared)
+    return created + _create_nested_mount_points(instance, account, shared=shared)
 
 
-def _made_points(instance: Instance, account: tuple[int, int], *, shared: bool) -> list[str]:
+def _create_nested_mount_points(instance: Instance, account: tuple[int, int], *, shared: bool) -> list[str]:
     """Create the mount points of nested mounts. systemd would create them as root."""
     created = []
     for outer in [item for item in instance.mounts if item.shared == shared]:

@@ -11,7 +11,7 @@ from typing import Any
 from trivet.node.common.errors import AgentError
 from trivet.node.services.application import instance
 from trivet.node.services.application.instance import Instance
-from trivet.node.services.application.shell import become
+from trivet.node.services.application.shell import exec_program
 from trivet.node.services.application.workers import WORKER
 from trivet.node.specs.application import UNIT
 
@@ -21,7 +21,7 @@ JOURNAL: Mapping[str, Sequence[str]] = {
     "cron": ("SYSLOG_IDENTIFIER=trivet-cron", "+", "_SYSTEMD_UNIT=trivet-cron.service"),
     "worker": (f"--unit={WORKER}*",),
 }
-OWN_FOLDERS = ("var/log", "log", "logs")
+APP_LOG_DIRECTORIES = ("var/log", "log", "logs")
 """Directories where applications write logs, such as Magento's ``system.log`` and ``exception.log``."""
 
 
@@ -35,27 +35,27 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 
 def run_logs(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     name = instance.current()
-    app_logs = own_files(instance.load(name)) if name is not None else {}
+    app_logs = app_log_files(instance.load(name)) if name is not None else {}
     if not args.name:
         return {"logs": [*FILES, *JOURNAL, *app_logs]}
-    argv = reader(args.name, app_logs, args.lines, follow=args.follow)
-    return become(argv)
+    argv = reader_command(args.name, app_logs, args.lines, follow=args.follow)
+    return exec_program(argv)
 
 
-def reader(name: str, own: Mapping[str, Path], lines: int, *, follow: bool) -> list[str]:
+def reader_command(name: str, app_logs: Mapping[str, Path], lines: int, *, follow: bool) -> list[str]:
     """Build the command that prints a log. Files are followed by name, so rotation does not interrupt it."""
     if name in JOURNAL:
         options = ["--quiet", "--no-pager", "--output=short-iso", "--no-hostname", f"--lines={lines}"]
         return ["journalctl", *options, *(["--follow"] if follow else []), *JOURNAL[name]]
-    known = {**own, **FILES}
+    known = {**app_logs, **FILES}
     if name not in known:
-        raise AgentError(f"unknown log {name!r} (available: {', '.join([*FILES, *JOURNAL, *own])})")
+        raise AgentError(f"unknown log {name!r} (available: {', '.join([*FILES, *JOURNAL, *app_logs])})")
     return ["tail", f"--lines={lines}", *(["--follow=name", "--retry"] if follow else []), str(known[name])]
 
 
-def own_files(found: Instance) -> dict[str, Path]:
-    return {path.name: path for directory in own_folders(found) for path in sorted(directory.glob("*.log"))}
+def app_log_files(app: Instance) -> dict[str, Path]:
+    return {path.name: path for directory in app_log_directories(app) for path in sorted(directory.glob("*.log"))}
 
 
-def own_folders(found: Instance) -> list[Path]:
-    return [path for directory in OWN_FOLDERS if (path := found.on_node(directory))]
+def app_log_directories(app: Instance) -> list[Path]:
+    return [path for directory in APP_LOG_DIRECTORIES if (path := app.on_node(directory))]

@@ -7,15 +7,15 @@ hook. A failed hook reverts nothing.
 
 from __future__ import annotations
 
-CLOSED, FAILED = "var/.maintenance.flag", "var/.deploy_is_failed"
+MAINTENANCE_FLAG, DEPLOY_FAILED_FLAG = "var/.maintenance.flag", "var/.deploy_is_failed"
 """While the first exists, Magento returns 503 for every page. The second makes the post-deploy hook do nothing."""
-SETTINGS_FOLDER = "app/etc"
+SETTINGS_DIRECTORY = "app/etc"
 SETTINGS = "env.php"
 CONSOLE = "bin/magento"
-GOING = "DELETING_"
+DELETING_PREFIX = "DELETING_"
 """Name prefix of directories that ece-tools removes in the background (``File::backgroundClearDirectory``)."""
 
-SETTLE = r"""
+REWRITE_ENV_PHP = r"""
 [, $file, $before, $kept, $prefix] = $argv;
 $names = ['true', 'false', 'null', 'array'];
 foreach (token_get_all(file_get_contents($file)) as $token) {
@@ -66,7 +66,7 @@ upgraded a module (``ConfigChangeDetector``, ``DbStatusValidator``): during a ho
 """
 
 
-def ends_with_hook(path: str, *, is_removal: bool, closed_by_failure: bool) -> bool:
+def is_temporary_change(path: str, *, is_removal: bool, had_failed_deploy: bool) -> bool:
     """Return whether a hook's change to a file is temporary and must not be published.
 
     Maintenance mode that an operator enabled stays on. Maintenance mode left by a failed hook is turned off.
@@ -76,8 +76,8 @@ def ends_with_hook(path: str, *, is_removal: bool, closed_by_failure: bool) -> b
         is_removal: The hook removed the file rather than creating or changing it.
         had_failed_deploy: The failed-deploy marker existed before the hook ran.
     """
-    if any(part.startswith(GOING) for part in path.split("/")):
+    if any(part.startswith(DELETING_PREFIX) for part in path.split("/")):
         return not is_removal
-    if path == CLOSED:
-        return not (is_removal and closed_by_failure)
-    return path == FAILED and not is_removal
+    if path == MAINTENANCE_FLAG:
+        return not (is_removal and had_failed_deploy)
+    return path == DEPLOY_FAILED_FLAG and not is_removal

@@ -20,11 +20,11 @@ from pathlib import Path
 
 from trivet.node.common.command import run_command
 
-SPACES = ("trusted", "user")
+XATTR_NAMESPACES = ("trusted", "user")
 """Extended attribute namespaces used by overlayfs. Unprivileged containers use ``user``."""
 OPAQUE, RENAMED, NO_DATA = "overlay.opaque", "overlay.redirect", "overlay.metacopy"
 COPY_SECONDS = 3600.0
-STAGED = ".trivet-"
+STAGED_PREFIX = ".trivet-"
 """Name prefix of files that are still being written."""
 
 
@@ -56,13 +56,13 @@ class Merge:
         is_excluded: Returns whether to skip a path, given relative to ``target``.
     """
 
-    def __init__(self, target: Path, kept: Path, passed_over: Callable[[str], bool] = lambda path: False) -> None:
+    def __init__(self, target: Path, backup: Path, is_excluded: Callable[[str], bool] = lambda path: False) -> None:
         self._target = target
-        self._files = kept / "files"
-        self._log = kept / "log"
-        self._passed_over = passed_over
+        self._files = backup / "files"
+        self._log = backup / "log"
+        self._is_excluded = is_excluded
 
-    def take(self, overlay: Overlay) -> int:
+    def apply(self, overlay: Overlay) -> int:
         """Apply the overlay and return the number of changed files and directories. Safe to repeat if interrupted.
 
         Raises:
@@ -71,110 +71,110 @@ class Merge:
         self._files.mkdir(mode=0o700, parents=True, exist_ok=True)
         if not overlay.renamed.exists():
             _copy_renamed(overlay)
-        return sum(1 for _ in self._folder(overlay, ""))
+        return sum(1 for _ in self._merge_entries(overlay, ""))
 
-    def _folder(self, overlay: Overlay, folder: str) -> Iterator[str]:
-        with os.scandir(overlay.written / folder) as scan:
+    def _merge_entries(self, overlay: Overlay, directory: str) -> Iterator[str]:
+        with os.scandir(overlay.written / directory) as scan:
             entries = sorted(scan, key=lambda entry: entry.name)
         for entry in entries:
-            path = f"{folder}{entry.name}"
-            if self._passed_over(path):
+            path = f"{directory}{entry.name}"
+            if self._is_excluded(path):
                 continue
             status = entry.stat(follow_symlinks=False)
             if stat.S_ISCHR(status.st_mode) and status.st_rdev == 0:
-                yield from self._removed(path, overlay.since)
+                yield from self._remove(path, overlay.since)
             elif stat.S_ISDIR(status.st_mode):
-                yield from self._taken_folder(overlay, path, status)
+                yield from self._merge_directory(overlay, path, status)
             elif stat.S_ISREG(status.st_mode) or stat.S_ISLNK(status.st_mode):
-                yield from self._taken_file(overlay, path, status)
+                yield from self._merge_file(overlay, path, status)
 
-    def _taken_folder(self, overlay: Overlay, path: str, own: os.stat_result) -> Iterator[str]:
+    def _merge_directory(self, overlay: Overlay, path: str, status: os.stat_result) -> Iterator[str]:
         target, written = self._target / path, overlay.written / path
-        if _mark(written, RENAMED):
+        if _has_attribute(written, RENAMED):
             overlay = Overlay(overlay.renamed, overlay.renamed, overlay.since)
         if target.is_symlink() or (target.exists() and not target.is_dir()):
-            yield from self._removed(path, float("inf"))
+            yield from self._remove(path, float("inf"))
         if not target.is_dir():
-            self._note(new=path)
+            self._record(new=path)
             target.mkdir()
             yield path
-        elif _mark(written, OPAQUE) or overlay.written == overlay.seen:
+        elif _has_attribute(written, OPAQUE) or overlay.written == overlay.seen:
             for name in sorted(_names(target) - _names(overlay.written / path)):
-                if not self._passed_over(f"{path}/{name}"):
-                    yield from self._removed(f"{path}/{name}", overlay.since)
-        yield from self._folder(overlay, f"{path}/")
-        self._same_rights(path, own)
+                if not self._is_excluded(f"{path}/{name}"):
+                    yield from self._remove(f"{path}/{name}", overlay.since)
+        yield from self._merge_entries(overlay, f"{path}/")
+        self._copy_permissions(path, status)
 
-    def _taken_file(self, overlay: Overlay, path: str, own: os.stat_result) -> Iterator[str]:
+    def _merge_file(self, overlay: Overlay, path: str, status: os.stat_result) -> Iterator[str]:
         written = overlay.written / path
-        is_renamed = _mark(written, RENAMED)
+        is_renamed = _has_attribute(written, RENAMED)
         target, source = self._target / path, (overlay.renamed if is_renamed else overlay.seen) / path
-        if _same(source, target, has_data=is_renamed or not _mark(written, NO_DATA)):
-            self._same_rights(path, own)
+        if _has_same_content(source, target, has_data=is_renamed or not _has_attribute(written, NO_DATA)):
+            self._copy_permissions(path, status)
             return
         if target.is_dir() and not target.is_symlink():
-            yield from self._removed(path, float("inf"))
+            yield from self._remove(path, float("inf"))
         elif os.path.lexists(target):
-            self._keep(path)
+            self._back_up(path)
         else:
-            self._note(new=path)
-        staged = target.with_name(f"{STAGED}{os.getpid()}")
+            self._record(new=path)
+        staged = target.with_name(f"{STAGED_PREFIX}{os.getpid()}")
         staged.unlink(missing_ok=True)
         shutil.copy2(source, staged, follow_symlinks=False)
-        os.chown(staged, own.st_uid, own.st_gid, follow_symlinks=False)
+        os.chown(staged, status.st_uid, status.st_gid, follow_symlinks=False)
         staged.replace(target)
         yield path
 
-    def _removed(self, path: str, before: float) -> Iterator[str]:
+    def _remove(self, path: str, before: float) -> Iterator[str]:
         """Remove the files under ``path`` that were last written before ``before``."""
         target = self._target / path
         if not before:
             return
         if target.is_dir() and not target.is_symlink():
             for name in sorted(_names(target)):
-                yield from self._removed(f"{path}/{name}", before)
+                yield from self._remove(f"{path}/{name}", before)
             status = target.stat()
             with contextlib.suppress(OSError):  # Another process wrote to it.
                 target.rmdir()
-                self._note(folder=path, mode=stat.S_IMODE(status.st_mode), owner=[status.st_uid, status.st_gid])
+                self._record(folder=path, mode=stat.S_IMODE(status.st_mode), owner=[status.st_uid, status.st_gid])
                 yield path
-        elif os.path.lexists(target) and (self._is_kept(path) or _written_at(target) < before):
-            self._keep(path)
+        elif os.path.lexists(target) and (self._is_backed_up(path) or _written_at(target) < before):
+            self._back_up(path)
             target.unlink(missing_ok=True)
             yield path
 
-    def _keep(self, path: str) -> None:
+    def _back_up(self, path: str) -> None:
         """Back up a file before it is replaced or removed. A repeated merge keeps the first backup."""
         backup = self._files / path
         backup.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        if not self._is_kept(path):
+        if not self._is_backed_up(path):
             os.link(self._target / path, backup, follow_symlinks=False)
 
-    def _is_kept(self, path: str) -> bool:
+    def _is_backed_up(self, path: str) -> bool:
         return os.path.lexists(self._files / path)
 
-    def _same_rights(self, path: str, wanted: os.stat_result) -> None:
+    def _copy_permissions(self, path: str, wanted: os.stat_result) -> None:
         target = self._target / path
         status = target.lstat()
         if (status.st_uid, status.st_gid) != (wanted.st_uid, wanted.st_gid):
-            self._note(rights=path, mode=stat.S_IMODE(status.st_mode), owner=[status.st_uid, status.st_gid])
+            self._record(rights=path, mode=stat.S_IMODE(status.st_mode), owner=[status.st_uid, status.st_gid])
             os.chown(target, wanted.st_uid, wanted.st_gid, follow_symlinks=False)
         if not stat.S_ISLNK(status.st_mode) and stat.S_IMODE(status.st_mode) != stat.S_IMODE(wanted.st_mode):
-            self._note(rights=path, mode=stat.S_IMODE(status.st_mode), owner=[status.st_uid, status.st_gid])
+            self._record(rights=path, mode=stat.S_IMODE(status.st_mode), owner=[status.st_uid, status.st_gid])
             target.chmod(stat.S_IMODE(wanted.st_mode))
 
-    def _note(self, **values: object) -> None:
+    def _record(self, **values: object) -> None:
         """Append an undo record for a change that has no backup file."""
         with self._log.open("a", encoding="utf-8") as stream:
             stream.write(json.dumps(values) + "\n")
             stream.flush()
 
-    def give_back(self) -> int:
+    def revert(self) -> int:
         """Undo the merge, if any, and return the number of changed files and directories."""
         records = self._log.read_text(encoding="utf-8").split("\n") if self._log.exists() else []
         changed = 0
         # A partial record comes from a killed process, which never performed that step.
-        for line in filter(_is_whole, reversed(records)):
+        for line in filter(_is_complete_record, reversed(records)):
             changed += self._undo(json.loads(line))
         for directory, _, names in os.walk(self._files):
             for name in names:
@@ -186,9 +186,9 @@ class Merge:
         shutil.rmtree(self._files.parent, ignore_errors=True)
         return changed
 
-    def _undo(self, noted: dict[str, object]) -> int:
-        if "new" in noted:
-            target = self._target / str(noted["new"])
+    def _undo(self, record: dict[str, object]) -> int:
+        if "new" in record:
+            target = self._target / str(record["new"])
             with contextlib.suppress(FileNotFoundError, OSError):  # Keep a directory that others wrote to.
                 if target.is_dir() and not target.is_symlink():
                     target.rmdir()
@@ -196,15 +196,15 @@ class Merge:
                     target.unlink()
                 return 1
             return 0
-        target = self._target / str(noted.get("folder") or noted["rights"])
-        if "folder" in noted:
+        target = self._target / str(record.get("folder") or record["rights"])
+        if "folder" in record:
             target.mkdir(parents=True, exist_ok=True)
         with contextlib.suppress(FileNotFoundError):
-            owner = noted["owner"]
+            owner = record["owner"]
             assert isinstance(owner, list)
             os.chown(target, *owner, follow_symlinks=False)
             if not target.is_symlink():
-                target.chmod(int(str(noted["mode"])))
+                target.chmod(int(str(record["mode"])))
             return 1
         return 0
 
@@ -215,7 +215,7 @@ def _copy_renamed(overlay: Overlay) -> None:
     shutil.rmtree(staged, ignore_errors=True)
     staged.mkdir(mode=0o700)
     for directory, directories, files in os.walk(overlay.written):
-        for name in [name for name in (*directories, *files) if _mark(Path(directory, name), RENAMED)]:
+        for name in [name for name in (*directories, *files) if _has_attribute(Path(directory, name), RENAMED)]:
             path = Path(directory, name).relative_to(overlay.written)
             (staged / path).parent.mkdir(parents=True, exist_ok=True)
             argv = ["cp", "--archive", "--no-target-directory", str(overlay.seen / path), str(staged / path)]
@@ -225,15 +225,15 @@ def _copy_renamed(overlay: Overlay) -> None:
     staged.rename(overlay.renamed)
 
 
-def _is_whole(line: str) -> bool:
+def _is_complete_record(line: str) -> bool:
     try:
         return bool(json.loads(line))
     except ValueError:
         return False
 
 
-def _names(folder: Path) -> set[str]:
-    with os.scandir(folder) as scan:
+def _names(directory: Path) -> set[str]:
+    with os.scandir(directory) as scan:
         return {entry.name for entry in scan}
 
 
@@ -243,15 +243,15 @@ def _written_at(path: Path) -> float:
     return max(status.st_mtime, status.st_ctime)
 
 
-def _mark(path: Path, name: str) -> bool:
-    for namespace in SPACES:
+def _has_attribute(path: Path, name: str) -> bool:
+    for namespace in XATTR_NAMESPACES:
         with contextlib.suppress(OSError):
             os.getxattr(path, f"{namespace}.{name}", follow_symlinks=False)
             return True
     return False
 
 
-def _same(source: Path, target: Path, *, has_data: bool) -> bool:
+def _has_same_content(source: Path, target: Path, *, has_data: bool) -> bool:
     """Return whether the target already has the source's content.
 
     Args:

@@ -28,148 +28,156 @@ from trivet.node.services.application import magento
 from trivet.node.services.application.instance import Instance, Mount
 from trivet.node.services.application.merge import Merge, Overlay
 from trivet.node.services.application.releases import Store
-from trivet.node.specs.application import HOME, LOCAL, is_own
+from trivet.node.specs.application import HOME, LOCAL, is_instance_private
 
-VIEWS = LOCAL.default / ".views"
-BEGAN = "began"
+OVERLAYS = LOCAL.default / ".views"
+CREATED_FILE = "began"
 REPLACED, LOCK = "replaced", "replaced.lock"
 """Directory on the shared volume for files that hooks replaced, by instance, until the previous release is retired."""
 LOGS = ("log", "logs", "report")
 """Mount subdirectories that bypass the overlay, so that the logs of a failed hook remain readable."""
 OPTIONS = "redirect_dir=on,metacopy=on"
 """Allow directory renames, and permission changes without copying data (kernel docs, *Overlay Filesystem*)."""
-USERS = Path("/proc/self/uid_map")
-SECONDS = 60.0
+UID_MAP = Path("/proc/self/uid_map")
+TIMEOUT_SECONDS = 60.0
 
 
-def can_view() -> bool:
+def is_supported() -> bool:
     """Return whether this node can mount overlays. The unprivileged container of a branch environment cannot."""
-    return USERS.read_text(encoding="utf-8").split()[:2] == ["0", "0"]
+    return UID_MAP.read_text(encoding="utf-8").split()[:2] == ["0", "0"]
 
 
-def open_view(found: Instance) -> None:
+def create_overlays(instance: Instance) -> None:
     """Mount an empty overlay over each of the instance's shared mounts."""
-    close_view(found)
-    directory = VIEWS / found.name
+    remove_overlays(instance)
+    directory = OVERLAYS / instance.name
     directory.mkdir(mode=0o700, parents=True)
-    replace_file(directory / BEGAN, json.dumps(time.time()), PRIVATE)
-    for index, mount in _shared(found):
-        _lay_over(Path(mount.source), directory / str(index))
+    replace_file(directory / CREATED_FILE, json.dumps(time.time()), PRIVATE)
+    for index, mount in _shared_mounts(instance):
+        _create_overlay(Path(mount.source), directory / str(index))
 
 
-def _lay_over(source: Path, place: Path) -> None:
+def _create_overlay(source: Path, overlay_dir: Path) -> None:
     for name in ("written", "work", "seen"):
-        (place / name).mkdir(mode=0o700, parents=True)
+        (overlay_dir / name).mkdir(mode=0o700, parents=True)
     status = source.stat()
-    os.chown(place / "written", status.st_uid, status.st_gid)
-    (place / "written").chmod(stat.S_IMODE(status.st_mode))
+    os.chown(overlay_dir / "written", status.st_uid, status.st_gid)
+    (overlay_dir / "written").chmod(stat.S_IMODE(status.st_mode))
     # Use a symlink: a project's path may contain characters that are special in mount options.
-    (place / "below").symlink_to(source)
-    _mount(place)
+    (overlay_dir / "below").symlink_to(source)
+    _mount(overlay_dir)
 
 
-def _mount(place: Path) -> None:
-    folders = f"lowerdir={place}/below,upperdir={place}/written,workdir={place}/work"
-    run_command(["mount", "-t", "overlay", "trivet", "-o", f"{folders},{OPTIONS}", f"{place}/seen"], SECONDS)
+def _mount(overlay_dir: Path) -> None:
+    folders = f"lowerdir={overlay_dir}/below,upperdir={overlay_dir}/written,workdir={overlay_dir}/work"
+    run_command(
+        ["mount", "-t", "overlay", "trivet", "-o", f"{folders},{OPTIONS}", f"{overlay_dir}/seen"], TIMEOUT_SECONDS
+    )
 
 
-def has_view(found: Instance) -> bool:
-    return (VIEWS / found.name / BEGAN).exists()
+def has_overlays(instance: Instance) -> bool:
+    return (OVERLAYS / instance.name / CREATED_FILE).exists()
 
 
-def close_view(found: Instance) -> None:
-    directory = VIEWS / found.name
+def remove_overlays(instance: Instance) -> None:
+    directory = OVERLAYS / instance.name
     for overlay_dir in directory.glob("*/seen"):
         if is_mounted(overlay_dir):
-            run_command(["umount", "--lazy", str(overlay_dir)], SECONDS)
+            run_command(["umount", "--lazy", str(overlay_dir)], TIMEOUT_SECONDS)
     shutil.rmtree(directory, ignore_errors=True)
 
 
-def places(found: Instance) -> dict[str, str]:
+def mount_overrides(instance: Instance) -> dict[str, str]:
     """Return the directories to mount instead of the shared mounts, by target path."""
     overrides = {}
-    for index, mount in _shared(found):
-        overrides[mount.target] = str(VIEWS / found.name / str(index) / "seen")
+    for index, mount in _shared_mounts(instance):
+        overrides[mount.target] = str(OVERLAYS / instance.name / str(index) / "seen")
         logs = [name for name in LOGS if (Path(mount.source) / name).is_dir()]
         overrides |= {f"{mount.target}/{name}": f"{mount.source}/{name}" for name in logs}
     return overrides
 
 
-def _shared(found: Instance) -> list[tuple[int, Mount]]:
+def _shared_mounts(instance: Instance) -> list[tuple[int, Mount]]:
     """Return the mounts that the previous release also writes to, with their indexes."""
-    return [(index, mount) for index, mount in enumerate(found.mounts) if mount.shared and not is_own(mount.source)]
+    return [
+        (index, mount)
+        for index, mount in enumerate(instance.mounts)
+        if mount.shared and not is_instance_private(mount.source)
+    ]
 
 
-def take(found: Instance, store: Store) -> int:
+def publish(instance: Instance, store: Store) -> int:
     """Merge the hook's writes into the shared mounts. Return the number of changed files and directories.
 
     Raises:
         AgentError: A write failed. The replaced files are retained for :func:`revert`.
     """
-    if not has_view(found):
+    if not has_overlays(instance):
         return 0
-    directory = VIEWS / found.name
-    since = float(json.loads((directory / BEGAN).read_text(encoding="utf-8")))
+    directory = OVERLAYS / instance.name
+    since = float(json.loads((directory / CREATED_FILE).read_text(encoding="utf-8")))
     changed = 0
     with _locked(store):
-        had_failed_deploy = _is_there(found, magento.FAILED)
-        for index, mount in _shared(found):
+        had_failed_deploy = _exists_in_shared_mounts(instance, magento.DEPLOY_FAILED_FLAG)
+        for index, mount in _shared_mounts(instance):
             overlay_dir = directory / str(index)
             if not is_mounted(overlay_dir / "seen"):  # The node has rebooted since the hook ran.
                 _mount(overlay_dir)
             try:
-                changed += _merge(found, store, index, mount, overlay_dir, closed_by_failure=had_failed_deploy).take(
-                    Overlay(overlay_dir / "written", overlay_dir / "seen", since)
-                )
+                changed += _merge(
+                    instance, store, index, mount, overlay_dir, had_failed_deploy=had_failed_deploy
+                ).apply(Overlay(overlay_dir / "written", overlay_dir / "seen", since))
             except OSError as error:
                 raise AgentError(f"cannot publish the deploy hook's changes to {mount.target}: {error}") from error
-    close_view(found)
+    remove_overlays(instance)
     return changed
 
 
-def _merge(found: Instance, store: Store, number: int, mount: Mount, place: Path, *, closed_by_failure: bool) -> Merge:
+def _merge(
+    instance: Instance, store: Store, index: int, mount: Mount, overlay_dir: Path, *, had_failed_deploy: bool
+) -> Merge:
     root = Path(mount.target).relative_to(HOME)
 
     def is_excluded(path: str) -> bool:
         if path in LOGS:
             return True
-        return magento.ends_with_hook(
+        return magento.is_temporary_change(
             str(root / path),
-            is_removal=not os.path.lexists(place / "seen" / path),
-            closed_by_failure=closed_by_failure,
+            is_removal=not os.path.lexists(overlay_dir / "seen" / path),
+            had_failed_deploy=had_failed_deploy,
         )
 
-    return Merge(Path(mount.source), _kept(store, found.name) / str(number), is_excluded)
+    return Merge(Path(mount.source), _backup_directory(store, instance.name) / str(index), is_excluded)
 
 
-def _is_there(found: Instance, path: str) -> bool:
-    for _, mount in _shared(found):
+def _exists_in_shared_mounts(instance: Instance, path: str) -> bool:
+    for _, mount in _shared_mounts(instance):
         relative = os.path.relpath(path, Path(mount.target).relative_to(HOME))
         if not relative.startswith("..") and os.path.lexists(Path(mount.source) / relative):
             return True
     return False
 
 
-def _kept(store: Store, name: str) -> Path:
+def _backup_directory(store: Store, name: str) -> Path:
     return store.directory / REPLACED / name
 
 
-def give_back(found: Instance, store: Store) -> int:
+def revert(instance: Instance, store: Store) -> int:
     """Undo the hook's changes and return the number of changed files and directories. Any node may call this."""
-    close_view(found)
-    if not _kept(store, found.name).exists():
+    remove_overlays(instance)
+    if not _backup_directory(store, instance.name).exists():
         return 0
     with _locked(store):
         changed = sum(
-            Merge(Path(mount.source), _kept(store, found.name) / str(index)).give_back()
-            for index, mount in _shared(found)
+            Merge(Path(mount.source), _backup_directory(store, instance.name) / str(index)).revert()
+            for index, mount in _shared_mounts(instance)
         )
-        forget(found.name, store)
+        delete_backups(instance.name, store)
     return changed
 
 
-def forget(name: str, store: Store) -> None:
-    shutil.rmtree(_kept(store, name), ignore_errors=True)
+def delete_backups(name: str, store: Store) -> None:
+    shutil.rmtree(_backup_directory(store, name), ignore_errors=True)
 
 
 @contextlib.contextmanager

@@ -19,60 +19,60 @@ from trivet.node.services.application import (
     static,
 )
 from trivet.node.services.application.instance import Instance
-from trivet.node.services.application.releases import KEPT, Store
+from trivet.node.services.application.releases import RETAINED_RELEASES, Store
 from trivet.node.services.application.upgrade import forecast, stamp
-from trivet.node.specs.application import HOOKS, OWN
+from trivet.node.specs.application import HOOKS, PRIVATE_MOUNTS
 
 DEPLOY = HOOKS[0]
 
 
-def begin(found: Instance, store: Store) -> None:
+def seed_settings(target: Instance, store: Store) -> None:
     active = store.recorded()
-    for app in found.together:
-        settings.begin(app, same_application(active, app))
+    for app in target.together:
+        settings.seed(app, same_application(active, app))
 
 
-def run_deploy_hook(found: Instance, store: Store, seconds: float) -> None:
+def run_deploy_hook(target: Instance, store: Store, seconds: float) -> None:
     """Run the deploy hook without affecting live traffic. If no release is active, it writes directly to the mounts."""
     active = store.recorded()
-    for app in found.together:
-        hooks.wait_for_earlier(app, DEPLOY, seconds)
+    for app in target.together:
+        hooks.wait_for_previous_run(app, DEPLOY, seconds)
         previous = same_application(active, app)
-        if not (has_static := static.is_made(app)):
-            generated.begin(app, previous)
-        overrides = _apart(app) if previous is not None and DEPLOY in app.hooks else {}
+        if not (has_static := static.is_generated(app)):
+            generated.seed(app, previous)
+        overrides = _isolate(app) if previous is not None and DEPLOY in app.hooks else {}
         if (recipe := recipes.of(app)) is None:
             hooks.run_hook(app, DEPLOY, seconds, overrides)
             continue
         upgrades = not forecast.is_upgraded(app)
         script = recipe.deploy(upgrade=upgrades, static=not has_static)
-        with stamp.renewed(app) if upgrades else contextlib.nullcontext():
+        with stamp.renew(app) if upgrades else contextlib.nullcontext():
             hooks.run_script(app, DEPLOY, script.text, seconds, {**overrides, **script.files})
         if static.applies(app):
-            static.settle(app, seconds, overrides)
+            static.refresh_after_hook(app, seconds, overrides)
 
 
-def provide_static(found: Instance, serving: Instance, seconds: float) -> str:
+def provide_static(target: Instance, active: Instance, seconds: float) -> str:
     """Prepare static content before the deploy hook, without affecting live traffic. Return a progress message."""
-    hooks.wait_for_earlier(found, DEPLOY, seconds)
+    hooks.wait_for_previous_run(target, DEPLOY, seconds)
     try:
-        reason = static.provide(found, serving, seconds, _apart(found))
+        reason = static.provide(target, active, seconds, _isolate(target))
     except AgentError as error:
         # The new code may need database changes that the hook makes.
         return f"static content cannot be generated in advance, so the deploy hook will generate it: {error}"
     finally:
-        mount_overlay.close_view(found)
+        mount_overlay.remove_overlays(target)
     return f"regenerated static content: {reason}" if reason else "reused static content: its sources are unchanged"
 
 
-def _apart(found: Instance) -> dict[str, str]:
-    if not mount_overlay.can_view():
+def _isolate(target: Instance) -> dict[str, str]:
+    if not mount_overlay.is_supported():
         return {}
-    mount_overlay.open_view(found)
-    return mount_overlay.places(found)
+    mount_overlay.create_overlays(target)
+    return mount_overlay.mount_overrides(target)
 
 
-def take(found: Instance, store: Store, *, is_return: bool) -> int:
+def publish(target: Instance, store: Store, *, is_rollback: bool) -> int:
     """Publish the hook's files to all nodes. Return the number of changed entries in the shared mounts.
 
     Args:
@@ -80,61 +80,61 @@ def take(found: Instance, store: Store, *, is_return: bool) -> int:
     """
     active = store.recorded()
     changed = 0
-    for app in found.together:
+    for app in target.together:
         previous = same_application(active, app)
-        settings.settle(app, previous, keep_key=is_return)
+        settings.rewrite_env_php(app, previous, keep_key=is_rollback)
         if previous is not None:
-            sessions.follow(app, previous, is_alone=not found.beside)
-        if not is_return:
-            changed += mount_overlay.take(app, store)
+            sessions.migrate(app, previous, is_alone=not target.beside)
+        if not is_rollback:
+            changed += mount_overlay.publish(app, store)
             generated.pack(app, store)
     return changed
 
 
-def give_back(found: Instance, store: Store) -> None:
+def revert(target: Instance, store: Store) -> None:
     """Undo everything that the hook wrote. Any node may call this.
 
     A previously active instance keeps its files on the shared volume, because a rollback may need them.
     """
-    for app in found.together:
-        mount_overlay.give_back(app, store)
-    recorded = set(_described(store))
-    for app in found.together:
+    for app in target.together:
+        mount_overlay.revert(app, store)
+    recorded = set(_recorded_names(store))
+    for app in target.together:
         if app.name not in recorded:
-            generated.forget(app.name, store)
-            shutil.rmtree(store.mount / OWN / app.name, ignore_errors=True)
+            generated.remove_archive(app.name, store)
+            shutil.rmtree(store.mount / PRIVATE_MOUNTS / app.name, ignore_errors=True)
 
 
-def settled(found: Instance, store: Store) -> None:
+def finalize(target: Instance, store: Store) -> None:
     """Make a deploy final: delete the backups of replaced files, and the files of expired instances."""
-    for app in found.together:
-        mount_overlay.forget(app.name, store)
-    _forget_oldest(store)
-    retained = {*_described(store), *(app.name for app in found.together)}
-    for path in (store.mount / OWN).glob("*"):
+    for app in target.together:
+        mount_overlay.delete_backups(app.name, store)
+    _prune_descriptions(store)
+    retained = {*_recorded_names(store), *(app.name for app in target.together)}
+    for path in (store.mount / PRIVATE_MOUNTS).glob("*"):
         if path.name not in retained:
             shutil.rmtree(path, ignore_errors=True)
-    for name in generated.kept(store):
+    for name in generated.archived_instances(store):
         if name not in retained:
-            generated.forget(name, store)
+            generated.remove_archive(name, store)
 
 
-def surplus(ended: list[str]) -> list[str]:
+def expired_instances(stopped: list[str]) -> list[str]:
     """Return the stopped instances beyond the retention count. One release can have many instances."""
-    companions = {app.name for name in ended for app in instance.load(name).beside}
-    by_age = sorted((name for name in ended if name not in companions), key=instance.made_at)
-    return by_age[:-KEPT]
+    companions = {app.name for name in stopped for app in instance.load(name).beside}
+    by_age = sorted((name for name in stopped if name not in companions), key=instance.created_at)
+    return by_age[:-RETAINED_RELEASES]
 
 
-def _forget_oldest(store: Store) -> None:
+def _prune_descriptions(store: Store) -> None:
     paths = sorted((store.directory / "instances").glob("*.json"), key=lambda path: path.stat().st_mtime)
     recorded = store.recorded()
-    for path in paths[: -KEPT - 1]:
+    for path in paths[: -RETAINED_RELEASES - 1]:
         if recorded is None or path.stem != recorded.name:
             path.unlink(missing_ok=True)
 
 
-def _described(store: Store) -> list[str]:
+def _recorded_names(store: Store) -> list[str]:
     """Return the names of the instances recorded on the shared volume, including their companions."""
     names = []
     for path in (store.directory / "instances").glob("*.json"):
@@ -145,7 +145,7 @@ def _described(store: Store) -> list[str]:
     return names
 
 
-def same_application(serving: Instance | None, found: Instance) -> Instance | None:
-    if serving is None:
+def same_application(active: Instance | None, target: Instance) -> Instance | None:
+    if active is None:
         return None
-    return next((app for app in serving.together if app.application == found.application), None)
+    return next((app for app in active.together if app.application == target.application), None)

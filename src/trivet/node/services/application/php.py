@@ -12,7 +12,7 @@ from pathlib import Path
 
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
-from trivet.node.services.application.instance import BIN, SCAN_FOLDERS, Instance
+from trivet.node.services.application.instance import BIN, SCAN_DIRECTORIES, Instance
 from trivet.node.specs import php as table
 from trivet.node.specs.application import INSTANCES
 from trivet.node.specs.web import PHP_VERSION
@@ -67,7 +67,7 @@ def extension_of(path: Path) -> str:
 def packages_in_use() -> tuple[str, ...]:
     """Return the packages that this node's instances need. Symlinks are cheaper to read than instance descriptions."""
     packages: set[str] = set()
-    for directory in INSTANCES.default.glob(f"*/{SCAN_FOLDERS['cli']}"):
+    for directory in INSTANCES.default.glob(f"*/{SCAN_DIRECTORIES['cli']}"):
         # An instance can be removed concurrently.
         with suppress(OSError):
             version = (directory.parent / BIN / "php").readlink().name.removeprefix("php")
@@ -85,7 +85,7 @@ def link_settings(instance: Instance, inventory: InventoryPhp) -> None:
         return
     extensions = dict(_extension_link(instance.php, name) for name in extensions_of(instance, inventory))
     excluded = {*table.PACKAGE_OF, *instance.disabled_extensions}
-    for interface, name in SCAN_FOLDERS.items():
+    for interface, name in SCAN_DIRECTORIES.items():
         # The profiler, vendor extensions, and any others missing from the extension table.
         others = (ETC / instance.php / interface / "conf.d").glob("*.ini")
         settings = (ETC / inventory.version / interface / "conf.d").glob(ROLE_SETTINGS)
@@ -111,17 +111,17 @@ def _extension_link(version: str, extension: str) -> tuple[str, Path]:
     return f"{priority[1] if priority else DEFAULT_PRIORITY}-{extension}.ini", path
 
 
-def _replace_links(folder: Path, links: Mapping[str, Path]) -> None:
+def _replace_links(directory: Path, links: Mapping[str, Path]) -> None:
     """Change only the links that differ: a cron may start PHP at any time."""
-    folder.mkdir(exist_ok=True)
-    folder.chmod(0o755)
+    directory.mkdir(exist_ok=True)
+    directory.chmod(0o755)
     for name, target in links.items():
-        link = folder / name
+        link = directory / name
         if not link.is_symlink() or link.readlink() != target:
-            staged = folder / f"{name}.new"
+            staged = directory / f"{name}.new"
             staged.unlink(missing_ok=True)
             staged.symlink_to(target)
             staged.replace(link)
-    for link in folder.iterdir():
+    for link in directory.iterdir():
         if link.name not in links:
             link.unlink()

@@ -130,10 +130,10 @@ def _reason(error: AgentError) -> str:
 def _matching_installed(package: str, present: dict[str, str]) -> str:
     """Select the build for the installed PHP if a repository still has it: a newer one would upgrade that PHP."""
     version = present.get(f"{package.partition('-')[0]}-common")
-    return f"{package}={version}" if version is not None and version in _offered(package) else package
+    return f"{package}={version}" if version is not None and version in _available_versions(package) else package
 
 
-def _offered(package: str) -> list[str]:
+def _available_versions(package: str) -> list[str]:
     lines = run_command(["apt-cache", "madison", package], INSTALL_SECONDS).stdout.splitlines()
     return [line.split("|")[1].strip() for line in lines if "|" in line]
 
@@ -173,7 +173,7 @@ def _enable_vendor(version: str, vendor: str, command: str) -> None:
             raise AgentError(f"`{command}` did not enable the extension; check that the vendor supports this version")
 
 
-def follow_inventory(inventory: InventoryPhp) -> bool:
+def apply_inventory(inventory: InventoryPhp) -> bool:
     """Apply a changed inventory to what :func:`install` has pinned or disabled. Return whether anything changed."""
     default, wanted = PROGRAMS / "php", PROGRAMS / f"php{inventory.version}"
     repointed = wanted.exists() and default.resolve() != wanted.resolve()

@@ -13,8 +13,8 @@ from trivet.node.services.application import instance, pending_release, recipes,
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.upgrade import forecast
 
-UPGRADES = "the deploy hook runs setup:upgrade, which recreates the database triggers"
-SESSIONS_MOVE = "sessions must be copied to the other Redis instance"
+UPGRADE_REASON = "the deploy hook runs setup:upgrade, which recreates the database triggers"
+SESSION_MOVE_REASON = "sessions must be copied to the other Redis instance"
 
 
 def add_commands(commands: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
@@ -34,45 +34,48 @@ def add_commands(commands: argparse._SubParsersAction[argparse.ArgumentParser]) 
 
 def run_schema(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     target = instance.load(args.instance)
-    return {"instance": target.name, "changed": schema.changed(_needed_before(target).code, target.code)}
+    return {
+        "instance": target.name,
+        "changed": schema.changed_modules(_require_active_counterpart(target).code, target.code),
+    }
 
 
 def run_foresee(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     """Predict the release's database changes. ``forecast`` is null if only the release's own commands can tell."""
     target = instance.load(args.instance)
-    active = _before(target)
+    active = _active_counterpart(target)
     if active is None:
         return {"forecast": asdict(forecast.Forecast(("this is the first deploy",))), "static": False}
-    reasons: tuple[str, ...] = (SESSIONS_MOVE,) if sessions.will_move(target, active) else ()
+    reasons: tuple[str, ...] = (SESSION_MOVE_REASON,) if sessions.will_move(target, active) else ()
     if recipes.of(target) is not None:
-        expected = forecast.foresee(target, active)
+        expected = forecast.predict(target, active)
         expected = replace(expected, reasons=(*expected.reasons, *reasons))
         return {"forecast": asdict(expected), "static": static.applies(target)}
     if recipes.always_upgrades(target.hooks.get(pending_release.DEPLOY, "")):
-        reasons = (UPGRADES, *reasons)
+        reasons = (UPGRADE_REASON, *reasons)
     return {"forecast": asdict(forecast.Forecast(reasons)) if reasons else None, "static": False}
 
 
 def run_extend(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    return {"statements": forecast.extend(instance.load(args.instance))}
+    return {"statements": forecast.apply_plan(instance.load(args.instance))}
 
 
 def run_follow_up(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    return {"statements": forecast.follow_up(instance.load(args.instance))}
+    return {"statements": forecast.plan_triggers(instance.load(args.instance))}
 
 
 def run_static(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     target = instance.load(args.instance)
-    return {"done": pending_release.provide_static(target, _needed_before(target), args.timeout)}
+    return {"done": pending_release.provide_static(target, _require_active_counterpart(target), args.timeout)}
 
 
-def _before(found: Instance) -> Instance | None:
+def _active_counterpart(target: Instance) -> Instance | None:
     name = instance.current()
-    return pending_release.same_application(instance.load(name) if name else None, found)
+    return pending_release.same_application(instance.load(name) if name else None, target)
 
 
-def _needed_before(found: Instance) -> Instance:
-    active = _before(found)
+def _require_active_counterpart(target: Instance) -> Instance:
+    active = _active_counterpart(target)
     if active is None:
         raise AgentError("no release serves on this node")
     return active

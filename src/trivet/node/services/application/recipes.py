@@ -74,10 +74,10 @@ class EceTools(Recipe):
     def deploy(self, *, upgrade: bool, static: bool) -> Script:
         if upgrade and static:
             return Script(self.hook)
-        return self._with_scenario(ece_tools.shortened(_scenario(self.instance), upgrade=upgrade, static=static))
+        return self._with_scenario(ece_tools.reduce_scenario(_scenario(self.instance), upgrade=upgrade, static=static))
 
     def static(self) -> Script:
-        return self._with_scenario(ece_tools.static_alone(_scenario(self.instance)))
+        return self._with_scenario(ece_tools.static_only_scenario(_scenario(self.instance)))
 
     def _with_scenario(self, scenario: str) -> Script:
         path = self.instance.directory / "scenario.xml"
@@ -89,9 +89,9 @@ class EceTools(Recipe):
 def of(instance: Instance) -> Recipe | None:
     """Return the recipe that the deploy hook runs, or None if its steps cannot run separately."""
     hook = instance.hooks.get("deploy", "")
-    if hook_text.upgrades(hook):
+    if hook_text.calls_upgrade(hook):
         return None
-    if magento.runs(hook, magento.DEPLOY):
+    if magento.hook_calls(hook, magento.DEPLOY):
         return BuiltIn(instance)
     if ece_tools.runs_scenario(hook) and ece_tools.is_known(_scenario(instance)):
         return EceTools(instance)
@@ -100,7 +100,7 @@ def of(instance: Instance) -> Recipe | None:
 
 def always_upgrades(hook: str) -> bool:
     """Return whether a hook without a usable recipe runs ``setup:upgrade`` at every deploy."""
-    return magento.runs(hook, magento.DEPLOY) or ece_tools.always_upgrades(hook)
+    return magento.hook_calls(hook, magento.DEPLOY) or ece_tools.always_upgrades(hook)
 
 
 def only_builds(hook: str) -> bool:

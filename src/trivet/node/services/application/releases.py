@@ -22,21 +22,21 @@ from trivet.node.common.errors import AgentError
 from trivet.node.common.mounts import is_mounted
 from trivet.node.health import formats
 from trivet.node.health.config import NodeConfig
-from trivet.node.services.application.disk_space import room
+from trivet.node.services.application.disk_space import available_space
 from trivet.node.services.application.instance import NAME as INSTANCE_NAME
 from trivet.node.services.application.instance import Instance
 from trivet.node.specs.application import HOME, RELEASES, STORE
 from trivet.node.specs.files import MOUNT
 
 NAME = re.compile(r"[a-z0-9][a-z0-9_-]{0,63}-[0-9a-f]{12}")
-KEPT = 5
+RETAINED_RELEASES = 5
 """Number of inactive releases retained for rollback."""
 UNPACK_SECONDS = 900.0
 BLOCK = 1024 * 1024
 RECORD = "current.json"
 LOCK = ".lock"
 ABANDONED_SECONDS = 3600.0
-READ_BY_ALL = 0o755
+WORLD_READABLE = 0o755
 """Mode of a release's directories. PHP runs as a user that does not own them."""
 
 
@@ -110,7 +110,7 @@ class Store:
         except (OSError, ValueError, KeyError, TypeError) as error:
             raise AgentError(f"cannot read {path}: {error}") from error
 
-    def described(self, name: str) -> Instance:
+    def load_instance(self, name: str) -> Instance:
         path = self.directory / "instances" / f"{name}.json"
         if not INSTANCE_NAME.fullmatch(name) or not path.is_file():
             raise AgentError(f"the shared volume has no instance {name}")
@@ -121,7 +121,7 @@ class Store:
         instances = []
         for path in sorted((self.directory / "instances").glob("*.json")):
             with suppress(AgentError, OSError, ValueError):
-                instances.append(self.described(path.stem))
+                instances.append(self.load_instance(path.stem))
         return instances
 
     def prune(self) -> list[str]:
@@ -133,7 +133,7 @@ class Store:
         self._remove_abandoned()
         archives = sorted((self.directory / "releases").glob("*.tar.zst"), key=lambda path: path.stat().st_mtime)
         in_use = {app.release for app in recorded.together} if recorded else set()
-        removed = surplus([release_of(path) for path in archives if release_of(path) not in in_use])
+        removed = expired_releases([release_of(path) for path in archives if release_of(path) not in in_use])
         for release in removed:
             for path in (self.directory / "instances").glob(f"{release}-*.json"):
                 path.unlink(missing_ok=True)
@@ -141,10 +141,12 @@ class Store:
         return removed
 
 
-def surplus(spare: Sequence[str]) -> list[str]:
+def expired_releases(inactive: Sequence[str]) -> list[str]:
     """Return the releases beyond each application's retention count. ``inactive`` must be ordered oldest first."""
-    siblings = {name: [other for other in spare if application_of(other) == application_of(name)] for name in spare}
-    return [name for name in spare if siblings[name].index(name) < len(siblings[name]) - KEPT]
+    siblings = {
+        name: [other for other in inactive if application_of(other) == application_of(name)] for name in inactive
+    }
+    return [name for name in inactive if siblings[name].index(name) < len(siblings[name]) - RETAINED_RELEASES]
 
 
 def application_of(release: str) -> str:
@@ -160,7 +162,7 @@ def checksum(path: Path) -> str:
         return hashlib.file_digest(stream, "sha256").hexdigest()
 
 
-def present() -> list[str]:
+def list_names() -> list[str]:
     """Return the names of the releases on this node, in the order they were unpacked."""
     paths = [path for path in RELEASES.default.glob("*") if NAME.fullmatch(path.name)]
     return [path.name for path in sorted(paths, key=lambda path: path.stat().st_mtime)]
@@ -172,9 +174,9 @@ def unpack(store: Store, release: str, sha256: str) -> bool:
     archive = store.archive(release)
     RELEASES.default.mkdir(exist_ok=True)
     if not RELEASES.default.stat().st_mode & stat.S_IXOTH:
-        RELEASES.default.chmod(READ_BY_ALL)
+        RELEASES.default.chmod(WORLD_READABLE)
     if directory.is_dir():
-        return _opened(directory)
+        return _make_readable(directory)
     if not archive.is_file():
         raise AgentError(f"the shared volume has no archive of {release}")
     if checksum(archive) != sha256:
@@ -182,19 +184,19 @@ def unpack(store: Store, release: str, sha256: str) -> bool:
     with (RELEASES.default / LOCK).open("w") as lock:
         # An unpack started by a killed runner may still be running.
         fcntl.flock(lock, fcntl.LOCK_EX)
-        return not directory.is_dir() and _unpacked(archive, release, directory)
+        return not directory.is_dir() and _extract(archive, release, directory)
 
 
-def _opened(place: Path) -> bool:
+def _make_readable(directory: Path) -> bool:
     """Make a release that was unpacked under a restrictive umask world-readable. Return whether it changed."""
-    if place.stat().st_mode & READ_BY_ALL == READ_BY_ALL:
+    if directory.stat().st_mode & WORLD_READABLE == WORLD_READABLE:
         return False
-    run_command(["chmod", "--recursive", "u=rwX,go=rX", str(place / "app")], UNPACK_SECONDS)
-    place.chmod(READ_BY_ALL)
+    run_command(["chmod", "--recursive", "u=rwX,go=rX", str(directory / "app")], UNPACK_SECONDS)
+    directory.chmod(WORLD_READABLE)
     return True
 
 
-def _unpacked(archive: Path, release: str, place: Path) -> bool:
+def _extract(archive: Path, release: str, directory: Path) -> bool:
     staged = RELEASES.default / f".{release}"
     shutil.rmtree(staged, ignore_errors=True)
     try:
@@ -204,12 +206,12 @@ def _unpacked(archive: Path, release: str, place: Path) -> bool:
         run_command(["nice", "-n", "10", *argv, "--same-permissions"], UNPACK_SECONDS)
         if not (staged / "app").is_dir():
             raise AgentError(f"the archive of {release} has no app directory")
-        staged.chmod(READ_BY_ALL)
+        staged.chmod(WORLD_READABLE)
         # Without a sync, a power failure could leave a directory of empty files that counts as unpacked.
         run_command(["sync", "--file-system", str(staged)], UNPACK_SECONDS)
-        staged.rename(place)
+        staged.rename(directory)
     except AgentError as error:
-        space = room(RELEASES.default)
+        space = available_space(RELEASES.default)
         if space["bytes"] and space["inodes"] != 0:
             raise
         raise AgentError(f"not enough space in {space['path']} for {release}: {error}") from error
@@ -218,21 +220,21 @@ def _unpacked(archive: Path, release: str, place: Path) -> bool:
     return True
 
 
-def make_mount_points(instance: Instance) -> None:
+def create_mount_points(instance: Instance) -> None:
     for mount in instance.mounts:
         (instance.code / Path(mount.target).relative_to(HOME)).mkdir(mode=0o755, parents=True, exist_ok=True)
 
 
-def prune(kept: Collection[str]) -> list[str]:
+def prune(in_use: Collection[str]) -> list[str]:
     """Remove the oldest unused releases beyond the retention count and return their names."""
-    removed = surplus([name for name in present() if name not in kept])
+    removed = expired_releases([name for name in list_names() if name not in in_use])
     for name in removed:
         shutil.rmtree(RELEASES.default / name, ignore_errors=True)
-    _remove_half_made()
+    _remove_partial_releases()
     return removed
 
 
-def _remove_half_made() -> None:
+def _remove_partial_releases() -> None:
     """Remove partial releases left by a killed agent, unless another unpack is running."""
     with suppress(FileNotFoundError, BlockingIOError), (RELEASES.default / LOCK).open("r+") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -241,11 +243,11 @@ def _remove_half_made() -> None:
                 shutil.rmtree(path, ignore_errors=True)
 
 
-def facts_of_store(store: Store) -> dict[str, Any]:
+def store_facts(store: Store) -> dict[str, Any]:
     recorded = store.recorded()
     archives = sorted(release_of(path) for path in (store.directory / "releases").glob("*.tar.zst"))
     return {
         "recorded": recorded.name if recorded else None,
         "archives": archives,
-        "room": {"code": room(RELEASES.default), "volume": room(store.mount)},
+        "room": {"code": available_space(RELEASES.default), "volume": available_space(store.mount)},
     }

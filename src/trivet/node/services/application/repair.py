@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from trivet.node.common.repair import Repair
-from trivet.node.common.symptom import OUTAGE_LOOKS, Symptom, View
+from trivet.node.common.symptom import OUTAGE_CHECKS, Symptom, View
 from trivet.node.services.application.cron.problems import cron_problems
 
 
@@ -17,7 +17,7 @@ def symptoms(view: View) -> Iterator[Symptom]:
             subject=problem.subject,
             problem=problem.kind,
             reason=problem.reason,
-            looks=OUTAGE_LOOKS,
+            looks=OUTAGE_CHECKS,
             cluster_wide=True,
             next_command=f"trivet logs {view.config.label} cron",
         )

@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from zoneinfo import ZoneInfo
 
 HOURS = 24
-MOST_SKIPPED_MINUTES = 180
+MAX_SKIPPED_MINUTES = 180
 """A larger jump is a clock correction, not a daylight saving change (cron(8))."""
 
 
@@ -39,25 +39,25 @@ class Cron:
         Daylight saving changes follow cron(8). A run in the skipped interval starts right after it, and a single run in
         the repeated interval starts only the first time. Hourly crons follow the wall clock.
         """
-        local_time = self._clock(minute)
+        local_time = self._local_time(minute)
         hourly = len(self.times[1]) == HOURS
-        if self._fits(local_time):
+        if self._matches(local_time):
             return hourly or len(self.times[0]) > 1 or not local_time.fold
-        return not hourly and any(map(self._fits, self._skipped(minute, local_time)))
+        return not hourly and any(map(self._matches, self._skipped(minute, local_time)))
 
-    def _clock(self, minute: int) -> datetime:
+    def _local_time(self, minute: int) -> datetime:
         return datetime.fromtimestamp(minute * 60, ZoneInfo(self.timezone) if self.timezone else None)
 
-    def _skipped(self, minute: int, moment: datetime) -> Iterator[datetime]:
+    def _skipped(self, minute: int, local_time: datetime) -> Iterator[datetime]:
         """Yield the local times skipped between the previous minute and this one."""
-        before = self._clock(minute - 1).replace(tzinfo=None)
-        skipped = (moment.replace(tzinfo=None) - before) // timedelta(minutes=1)
-        if 1 < skipped <= MOST_SKIPPED_MINUTES:
+        before = self._local_time(minute - 1).replace(tzinfo=None)
+        skipped = (local_time.replace(tzinfo=None) - before) // timedelta(minutes=1)
+        if 1 < skipped <= MAX_SKIPPED_MINUTES:
             yield from (before + timedelta(minutes=number) for number in range(1, skipped))
 
-    def _fits(self, moment: datetime) -> bool:
+    def _matches(self, local_time: datetime) -> bool:
         minutes, hours, days, months, weekdays = self.times
-        if moment.minute not in minutes or moment.hour not in hours or moment.month not in months:
+        if local_time.minute not in minutes or local_time.hour not in hours or local_time.month not in months:
             return False
-        day, weekday = moment.day in days, moment.isoweekday() % 7 in weekdays
+        day, weekday = local_time.day in days, local_time.isoweekday() % 7 in weekdays
         return day or weekday if self.any_day else day and weekday

@@ -13,13 +13,13 @@ from trivet.node.common.errors import AgentError
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.application import magento, settings, sql
 from trivet.node.services.application.instance import Instance
-from trivet.node.services.redis.collect import RedisClient, RedisRefusal
+from trivet.node.services.redis.collect import RedisClient, RedisReplyError
 
 RELATIONSHIPS = ("redis-session", "valkey-session", "redis", "valkey")
 """ece-tools takes the first that exists."""
 KEYS = "sess_*"
 BATCH = 200
-SECONDS = 280.0
+TIMEOUT_SECONDS = 280.0
 MIGRATE_MILLISECONDS = 5000
 
 
@@ -44,26 +44,26 @@ class SessionStore:
         return client
 
 
-def will_move(found: Instance, before: Instance) -> bool:
+def will_move(instance: Instance, active: Instance) -> bool:
     """Return whether the relationships of two Magento instances put sessions on different ports."""
-    ports = {_session_port(found), _session_port(before)}
-    directory = settings.folder_of(before)
+    ports = {_session_port(instance), _session_port(active)}
+    directory = settings.directory_of(active)
     return len(ports) > 1 and None not in ports and directory is not None and (directory / magento.SETTINGS).is_file()
 
 
-def _session_port(found: Instance) -> int | None:
-    relationships = json.loads(base64.b64decode(found.environment.get("MAGENTO_CLOUD_RELATIONSHIPS", "")) or b"{}")
+def _session_port(instance: Instance) -> int | None:
+    relationships = json.loads(base64.b64decode(instance.environment.get("MAGENTO_CLOUD_RELATIONSHIPS", "")) or b"{}")
     return next((int(relationships[name][0]["port"]) for name in RELATIONSHIPS if relationships.get(name)), None)
 
 
-def follow(found: Instance, before: Instance, *, is_alone: bool) -> None:
+def migrate(instance: Instance, active: Instance, *, is_alone: bool) -> None:
     """Copy the active instance's sessions if the new instance stores them elsewhere.
 
     Args:
         is_alone: No other application can have sessions in the target.
     """
-    if will_move(found, before):
-        source, target = (SessionStore.of(sql.settings_of(app)) for app in (before, found))
+    if will_move(instance, active):
+        source, target = (SessionStore.of(sql.read_env_php(app)) for app in (active, instance))
         if source and target and (source.host, source.port) != (target.host, target.port):
             copy(source, target, removes_others=is_alone)
 
@@ -74,7 +74,7 @@ def copy(source: SessionStore, target: SessionStore, *, removes_others: bool) ->
     Args:
         removes_others: Remove sessions that exist only in the target. After a rollback, these have logged out.
     """
-    deadline = Deadline(SECONDS)
+    deadline = Deadline(TIMEOUT_SECONDS)
     login = ("AUTH", target.password) if target.password else ()
     destination = (target.host, str(target.port), "", str(target.database), str(MIGRATE_MILLISECONDS))
     try:
@@ -84,7 +84,7 @@ def copy(source: SessionStore, target: SessionStore, *, removes_others: bool) ->
                     writer.ask("UNLINK", *stale)
             for keys in _batches(reader):
                 reader.ask("MIGRATE", *destination, "COPY", "REPLACE", *login, "KEYS", *keys)
-    except (NoAnswer, RedisRefusal) as error:
+    except (NoAnswer, RedisReplyError) as error:
         hint = "; increase redis_session_maxmemory_mib and run trivet converge" if "OOM" in str(error) else ""
         raise AgentError(f"cannot copy sessions to Redis on port {target.port}: {error}{hint}") from error
 

@@ -13,30 +13,30 @@ from pathlib import Path
 from trivet.node.common.command import run_command
 from trivet.node.services.application import hooks, magento
 from trivet.node.services.application.instance import Instance
-from trivet.node.specs.application import HOME, is_own
+from trivet.node.specs.application import HOME, is_instance_private
 
-SECONDS = 120.0
+TIMEOUT_SECONDS = 120.0
 
 
-def folder_of(found: Instance) -> Path | None:
+def directory_of(instance: Instance) -> Path | None:
     """Return an instance's settings directory, or None if the settings are part of the code."""
-    target = f"{HOME}/{magento.SETTINGS_FOLDER}"
-    return next((Path(mount.source) for mount in found.mounts if mount.target == target), None)
+    target = f"{HOME}/{magento.SETTINGS_DIRECTORY}"
+    return next((Path(mount.source) for mount in instance.mounts if mount.target == target), None)
 
 
-def begin(found: Instance, serving: Instance | None) -> None:
+def seed(instance: Instance, active: Instance | None) -> None:
     """Copy the active instance's settings into the instance's own settings directory, if that is empty."""
-    target = f"{HOME}/{magento.SETTINGS_FOLDER}"
-    mount = next((item for item in found.mounts if item.target == target and is_own(item.source)), None)
+    target = f"{HOME}/{magento.SETTINGS_DIRECTORY}"
+    mount = next((item for item in instance.mounts if item.target == target and is_instance_private(item.source)), None)
     if mount is None or any(Path(mount.source).iterdir()):
         return
-    source = (folder_of(serving) if serving else None) or Path(mount.begins_as)
+    source = (directory_of(active) if active else None) or Path(mount.begins_as)
     if mount.begins_as and source.is_dir():
-        run_command(["cp", "--archive", "--no-target-directory", str(source), mount.source], SECONDS)
-    settle(found, serving)
+        run_command(["cp", "--archive", "--no-target-directory", str(source), mount.source], TIMEOUT_SECONDS)
+    rewrite_env_php(instance, active)
 
 
-def settle(found: Instance, serving: Instance | None, *, keep_key: bool = False) -> None:
+def rewrite_env_php(instance: Instance, active: Instance | None, *, keep_key: bool = False) -> None:
     """Rewrite env.php with the active instance's cron setting and a new cache prefix, so releases share no cache.
 
     Does nothing if the instance has no settings of its own, or if env.php contains more than literal values.
@@ -44,10 +44,10 @@ def settle(found: Instance, serving: Instance | None, *, keep_key: bool = False)
     Args:
         keep_key: Also copy the active instance's encryption key.
     """
-    directory = folder_of(found)
-    if directory is None or not is_own(str(directory)) or not (directory / magento.SETTINGS).is_file():
+    directory = directory_of(instance)
+    if directory is None or not is_instance_private(str(directory)) or not (directory / magento.SETTINGS).is_file():
         return
-    active_directory = folder_of(serving) if serving else None
+    active_directory = directory_of(active) if active else None
     arguments = [
         str(directory / magento.SETTINGS),
         str((active_directory or directory) / magento.SETTINGS),
@@ -55,5 +55,8 @@ def settle(found: Instance, serving: Instance | None, *, keep_key: bool = False)
     ]
     prefix = f"t{time.time_ns() // 10**6:x}_"
     run_command(
-        hooks.as_user(found.user, str(found.php_program), "-r", magento.SETTLE, "--", *arguments, prefix), SECONDS
+        hooks.as_user(
+            instance.user, str(instance.php_program), "-r", magento.REWRITE_ENV_PHP, "--", *arguments, prefix
+        ),
+        TIMEOUT_SECONDS,
     )

@@ -21,7 +21,7 @@ from trivet.node.services.application import hooks, instance
 from trivet.node.services.application.instance import Instance
 
 FRAGMENT_BYTES = 4 * 1024 * 1024
-IN_FRAGMENTS = (
+STREAMING_REPLICATION = (
     'EXECUTE IMMEDIATE IF(@@wsrep_on, \'SET SESSION wsrep_trx_fragment_unit="bytes",'
     f" wsrep_trx_fragment_size={FRAGMENT_BYTES}', 'DO 0')"
 )
@@ -29,7 +29,7 @@ IN_FRAGMENTS = (
 CLIENTS: Mapping[str, Sequence[str]] = {
     "sql": ("mariadb",),
     "load": (
-        *("mariadb", "--batch", "--binary-mode", "--max-allowed-packet=1G", f"--init-command={IN_FRAGMENTS}"),
+        *("mariadb", "--batch", "--binary-mode", "--max-allowed-packet=1G", f"--init-command={STREAMING_REPLICATION}"),
         *("--local-infile=0", "--skip-reconnect"),
     ),
     # Take a consistent snapshot using only the privileges on the application's own schema.
@@ -43,7 +43,7 @@ RELATIONSHIPS = "MAGENTO_CLOUD_RELATIONSHIPS"
 SCHEME = "mysql"
 NO_RELEASE = "no release serves on this node"
 """The controller matches this text, so it must not change."""
-READ_BY_ALL = 0o444
+WORLD_READABLE = 0o444
 """The client ignores a world-writable option file. This one is in memory, and only child processes inherit it."""
 
 
@@ -64,7 +64,7 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
     database.set_defaults(run=run_database)
 
 
-def serving(application: str) -> Instance:
+def active_application(application: str) -> Instance:
     """Return an application's active instance. An empty name selects the default application."""
     name = instance.current()
     if name is None:
@@ -79,7 +79,7 @@ def serving(application: str) -> Instance:
 
 def run_describe(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     """Describe the active instance, omitting secrets."""
-    app = serving(args.of)
+    app = active_application(args.of)
     return {
         "instance": app.name,
         "application": app.application,
@@ -96,42 +96,44 @@ def run_describe(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[s
 
 def run_shell(args: argparse.Namespace, _config: Mapping[str, Any]) -> NoReturn:
     """Run a shell or a command in the active instance, without a time limit."""
-    app = serving(args.of)
+    app = active_application(args.of)
     argv = [hooks.SHELL, *(["-c", hooks.shell_line(args.words)] if args.words else [])]
     run_options = ("--collect", "--wait", "--pty" if sys.stdin.isatty() else "--pipe")
-    become(hooks.within(app, f"trivet-shell-{time.time_ns()}.service", None, argv, ways=run_options))
+    exec_program(
+        hooks.instance_command(app, f"trivet-shell-{time.time_ns()}.service", None, argv, run_options=run_options)
+    )
 
 
 def run_database(args: argparse.Namespace, _config: Mapping[str, Any]) -> NoReturn:
-    app = serving(args.of)
+    app = active_application(args.of)
     access = database_of(relationships(app), args.relationship)
     options = os.memfd_create("client", 0)
     os.write(options, client_options(access).encode())
-    os.fchmod(options, READ_BY_ALL)
+    os.fchmod(options, WORLD_READABLE)
     account = pwd.getpwnam(app.user)
     os.setgroups([])
     os.setgid(account.pw_gid)
     os.setuid(account.pw_uid)
     program, *rest = CLIENTS[args.client]
     schema = args.schema or str(access["path"])
-    become([program, f"--defaults-file=/proc/self/fd/{options}", *rest, *args.words, schema, *args.table])
+    exec_program([program, f"--defaults-file=/proc/self/fd/{options}", *rest, *args.words, schema, *args.table])
 
 
-def become(words: Sequence[str]) -> NoReturn:
-    os.execvp(words[0], list(words))
+def exec_program(argv: Sequence[str]) -> NoReturn:
+    os.execvp(argv[0], list(argv))
 
 
-def relationships(found: Instance) -> dict[str, Mapping[str, Any]]:
+def relationships(app: Instance) -> dict[str, Mapping[str, Any]]:
     """Return the first endpoint of each of an instance's relationships, by name."""
-    decoded = json.loads(base64.b64decode(found.environment.get(RELATIONSHIPS, "e30=")))
+    decoded = json.loads(base64.b64decode(app.environment.get(RELATIONSHIPS, "e30=")))
     return {name: items[0] for name, items in sorted(decoded.items())}
 
 
-def database_of(known: Mapping[str, Mapping[str, Any]], name: str) -> Mapping[str, Any]:
-    databases = [item for item, access in known.items() if access.get("scheme") == SCHEME]
+def database_of(endpoints: Mapping[str, Mapping[str, Any]], name: str) -> Mapping[str, Any]:
+    databases = [item for item, access in endpoints.items() if access.get("scheme") == SCHEME]
     if name not in databases:
         raise AgentError(f"the application has no database {name!r} (available: {', '.join(databases) or 'none'})")
-    return known[name]
+    return endpoints[name]
 
 
 def client_options(access: Mapping[str, Any]) -> str:

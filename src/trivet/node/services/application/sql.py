@@ -13,9 +13,9 @@ from trivet.node.common.errors import AgentError
 from trivet.node.common.sql import identifier
 from trivet.node.services.application import hooks, magento
 from trivet.node.services.application.instance import Instance
-from trivet.node.services.application.shell import READ_BY_ALL, client_options
+from trivet.node.services.application.shell import WORLD_READABLE, client_options
 
-SECONDS = 300.0
+TIMEOUT_SECONDS = 300.0
 
 
 @dataclass(frozen=True)
@@ -49,33 +49,37 @@ class Database:
         base_options = ["--single-transaction", "--skip-triggers", "--skip-add-locks", "--no-tablespaces", "--hex-blob"]
         return self._run(["mariadb-dump", *base_options, *options, "--", self.name, *tables], "")
 
-    def _run(self, words: list[str], given: str) -> str:
+    def _run(self, command: list[str], stdin: str) -> str:
         with os.fdopen(os.memfd_create("client"), "wb", buffering=0) as options:
             options.write(self.options.encode())
-            os.fchmod(options.fileno(), READ_BY_ALL)
+            os.fchmod(options.fileno(), WORLD_READABLE)
             defaults_option = f"--defaults-file=/proc/self/fd/{options.fileno()}"
-            argv = [words[0], defaults_option, "--max-allowed-packet=1G", *words[1:]]
+            argv = [command[0], defaults_option, "--max-allowed-packet=1G", *command[1:]]
             try:
                 result = subprocess.run(
                     hooks.as_user(self.user, *argv) if self.user else argv,
-                    input=given.encode(errors="surrogateescape"),
+                    input=stdin.encode(errors="surrogateescape"),
                     capture_output=True,
                     pass_fds=[options.fileno()],
-                    timeout=SECONDS,
+                    timeout=TIMEOUT_SECONDS,
                     check=False,
                 )
             except subprocess.TimeoutExpired as error:
-                raise AgentError(f"{words[0]} timed out after {SECONDS:.0f} s") from error
+                raise AgentError(f"{command[0]} timed out after {TIMEOUT_SECONDS:.0f} s") from error
         if result.returncode != 0:
-            raise AgentError(result.stderr.decode(errors="replace").strip().rpartition("\n")[2] or f"{words[0]} failed")
+            raise AgentError(
+                result.stderr.decode(errors="replace").strip().rpartition("\n")[2] or f"{command[0]} failed"
+            )
         return result.stdout.decode(errors="surrogateescape")
 
 
-def settings_of(found: Instance) -> dict[str, Any]:
-    return hooks.ask_php(found, f"$answer = require '{magento.SETTINGS_FOLDER}/{magento.SETTINGS}';", SECONDS)
+def read_env_php(instance: Instance) -> dict[str, Any]:
+    return hooks.evaluate_php(
+        instance, f"$answer = require '{magento.SETTINGS_DIRECTORY}/{magento.SETTINGS}';", TIMEOUT_SECONDS
+    )
 
 
-def database_in(settings: Mapping[str, Any], user: str) -> Database:
+def database_from_env_php(settings: Mapping[str, Any], user: str) -> Database:
     try:
         access = settings["db"]["connection"]["default"]
         host, _, port = access["host"].partition(":")

@@ -23,14 +23,14 @@ from trivet.node.services.application.instance import Instance
 from trivet.node.specs.application import BUILT
 from trivet.node.specs.magento import STATIC_BY_BUILD
 
-NOTE = ".made-of"
-OF_EACH_BUILD = frozenset({"generated", "var", f"{BUILT}/var", "vendor/composer", "vendor/autoload.php"})
+SOURCES_FILE = ".made-of"
+BUILD_SPECIFIC_PATHS = frozenset({"generated", "var", f"{BUILT}/var", "vendor/composer", "vendor/autoload.php"})
 """These differ between two builds of the same files."""
-NO_SOURCE = re.compile(r"/((page_)?layout/.*\.xml|etc/db_schema[^/]*|Setup/Patch/.*\.php)$")
+IRRELEVANT_FILES = re.compile(r"/((page_)?layout/.*\.xml|etc/db_schema[^/]*|Setup/Patch/.*\.php)$")
 TEMPLATE = re.compile(r"/templates/.*\.phtml$")
 MINIFIES_TEMPLATES = re.compile(r"^[^#\n]*SKIP_HTML_MINIFICATION(?!['\"]?\s*:\s*true\b)", re.MULTILINE)
 VARIABLE = re.compile(r"SCD|STATIC|LOCALE|MINIF|^CONFIG__|^MAGENTO_DC_")
-QUESTIONS = {
+QUERIES = {
     "store": "SELECT store_id, code, website_id FROM {} ORDER BY 1",
     "theme": "SELECT theme_id, parent_id, area, theme_path FROM {} ORDER BY 1",
     "admin_user": "SELECT DISTINCT interface_locale FROM {} ORDER BY 1",
@@ -42,39 +42,42 @@ QUESTIONS = {
 }
 
 
-def applies(found: Instance) -> bool:
+def applies(instance: Instance) -> bool:
     """Return whether only a recipe in the deploy hook generates static content, into per-instance directories."""
     return (
-        bool(generated.mounts_of(found))
-        and (recipe := recipes.of(found)) is not None
+        bool(generated.mounts_of(instance))
+        and (recipe := recipes.of(instance)) is not None
         and recipe.is_whole_hook()
-        and not (found.code / STATIC_BY_BUILD).exists()
+        and not (instance.code / STATIC_BY_BUILD).exists()
     )
 
 
-def is_made(found: Instance) -> bool:
-    return bool(_noted(found))
+def is_generated(instance: Instance) -> bool:
+    return bool(_read_sources(instance))
 
 
-def provide(found: Instance, serving: Instance, seconds: float, seen: Mapping[str, str]) -> str:
+def provide(instance: Instance, active: Instance, seconds: float, overrides: Mapping[str, str]) -> str:
     """Reuse or regenerate an instance's static content. Return why it was regenerated, or an empty string.
 
     Args:
         overrides: Directories to mount instead of the instance's mounts, by target path.
     """
-    (generated.folder_of(found) / NOTE).unlink(missing_ok=True)
-    previous, current = _noted(serving), {"files": of_files(found.code), "stores": _of_stores(found)}
+    (generated.directory_of(instance) / SOURCES_FILE).unlink(missing_ok=True)
+    previous, current = (
+        _read_sources(active),
+        {"files": files_checksum(instance.code), "stores": _stores_checksum(instance)},
+    )
     if previous == current:
-        generated.begin(found, serving, anew=True)
-        _note(found, current)
+        generated.seed(instance, active, reset=True)
+        _write_sources(instance, current)
         return ""
-    generated.begin(found, serving)
+    generated.seed(instance, active)
     # The hook's first step: Magento must see this release's module list, not the previous one.
-    copy = f"cp -R {BUILT}/{magento.SETTINGS_FOLDER}/. {magento.SETTINGS_FOLDER}/"
-    hooks.run_script(found, "deploy", copy, seconds, seen)
-    settings.settle(found, serving)
-    _make(found, seconds, seen)
-    _note(found, current)
+    copy = f"cp -R {BUILT}/{magento.SETTINGS_DIRECTORY}/. {magento.SETTINGS_DIRECTORY}/"
+    hooks.run_script(instance, "deploy", copy, seconds, overrides)
+    settings.rewrite_env_php(instance, active)
+    _generate(instance, seconds, overrides)
+    _write_sources(instance, current)
     if not previous:
         return "the sources of the previous content are unknown"
     return (
@@ -84,26 +87,26 @@ def provide(found: Instance, serving: Instance, seconds: float, seen: Mapping[st
     )
 
 
-def settle(found: Instance, seconds: float, seen: Mapping[str, str]) -> None:
+def refresh_after_hook(instance: Instance, seconds: float, overrides: Mapping[str, str]) -> None:
     """After the hook, record the sources of the content it generated, or regenerate content that it invalidated."""
-    if not (previous := _noted(found)):
+    if not (previous := _read_sources(instance)):
         # If this fails, the next deploy regenerates the content.
         with contextlib.suppress(AgentError):
-            _note(found, {"files": of_files(found.code), "stores": _of_stores(found)})
-    elif (stores := _of_stores(found)) != previous["stores"]:
-        _make(found, seconds, seen)
-        _note(found, {**previous, "stores": stores})
+            _write_sources(instance, {"files": files_checksum(instance.code), "stores": _stores_checksum(instance)})
+    elif (stores := _stores_checksum(instance)) != previous["stores"]:
+        _generate(instance, seconds, overrides)
+        _write_sources(instance, {**previous, "stores": stores})
 
 
-def _make(found: Instance, seconds: float, seen: Mapping[str, str]) -> None:
-    recipe = recipes.of(found)
+def _generate(instance: Instance, seconds: float, overrides: Mapping[str, str]) -> None:
+    recipe = recipes.of(instance)
     assert recipe is not None, "static content is generated separately only with a recipe"
     script = recipe.static()
     command = hooks.shell_line(["nice", hooks.SHELL, "-c", script.text])
-    hooks.run_script(found, "deploy", command, seconds, {**seen, **script.files})
+    hooks.run_script(instance, "deploy", command, seconds, {**overrides, **script.files})
 
 
-def of_files(code: Path) -> str:
+def files_checksum(code: Path) -> str:
     """Return a checksum of all release files except those known not to affect static content.
 
     No file is read: in a release, a file's mtime is derived from its content (``trivet.release.build.archive``).
@@ -115,33 +118,35 @@ def of_files(code: Path) -> str:
         directory = directories.pop()
         for entry in sorted(os.scandir(f"{code}/{directory}"), key=lambda item: item.name):
             path = directory + entry.name
-            if path in OF_EACH_BUILD:
+            if path in BUILD_SPECIFIC_PATHS:
                 continue
             if entry.is_dir(follow_symlinks=False):
                 directories.append(f"{path}/")
-            elif "/web/" in path or not (NO_SOURCE.search(path) or (TEMPLATE.search(path) and not minifies)):
+            elif "/web/" in path or not (IRRELEVANT_FILES.search(path) or (TEMPLATE.search(path) and not minifies)):
                 state = entry.stat(follow_symlinks=False)
                 target = Path(entry).readlink() if entry.is_symlink() else ""
                 digest.update(os.fsencode(f"{path}\0{state.st_size} {state.st_mtime_ns} {target}\0"))
     return digest.hexdigest()
 
 
-def _of_stores(found: Instance) -> str:
-    env_php = sql.settings_of(found)
-    database = sql.database_in(env_php, found.user)
-    rows = database.ask(";".join(text.format(database.table(name)) for name, text in QUESTIONS.items()))
-    variables = {**found.environment, **hooks.variables_of(found)}
+def _stores_checksum(instance: Instance) -> str:
+    env_php = sql.read_env_php(instance)
+    database = sql.database_from_env_php(env_php, instance.user)
+    rows = database.ask(";".join(text.format(database.table(name)) for name, text in QUERIES.items()))
+    variables = {**instance.environment, **hooks.variables_of(instance)}
     parts = [rows, env_php.get("system"), {name: value for name, value in variables.items() if VARIABLE.search(name)}]
     return hashlib.sha256(json.dumps(parts, sort_keys=True).encode()).hexdigest()
 
 
-def _noted(found: Instance) -> dict[str, str]:
+def _read_sources(instance: Instance) -> dict[str, str]:
     try:
-        sources = STATIC_SOURCES.checked(json.loads((generated.folder_of(found) / NOTE).read_text(encoding="utf-8")))
+        sources = STATIC_SOURCES.checked(
+            json.loads((generated.directory_of(instance) / SOURCES_FILE).read_text(encoding="utf-8"))
+        )
         return {"files": sources["files"], "stores": sources["stores"]}
     except (OSError, ValueError, KeyError):
         return {}
 
 
-def _note(found: Instance, made_of: Mapping[str, str]) -> None:
-    replace_file(generated.folder_of(found) / NOTE, json.dumps(made_of), PRIVATE)
+def _write_sources(instance: Instance, sources: Mapping[str, str]) -> None:
+    replace_file(generated.directory_of(instance) / SOURCES_FILE, json.dumps(sources), PRIVATE)

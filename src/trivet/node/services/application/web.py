@@ -29,19 +29,19 @@ SERVERS = Path("/etc/nginx/trivet")
 SERVING = SERVERS / "serving.conf"
 CANDIDATE = SERVERS / "candidate.conf"
 NGINX = "nginx.service"
-TAKEN_SECONDS = 30.0
-DRAINED_SECONDS = 90.0
+RELOAD_SECONDS = 30.0
+DRAIN_SECONDS = 90.0
 """Must exceed the lifetime of old nginx workers (``nginx_worker_shutdown_timeout_seconds``)."""
 PAGE_SECONDS = 60.0
 REDIRECTS = 3
 """Maximum same-host redirects to follow. Magento redirects to HTTPS before it renders a page."""
 POLL_SECONDS = 0.05
-WHICH = "/trivet-instance"
+INSTANCE_PATH = "/trivet-instance"
 LOCAL_ONLY = "if ($server_addr != 127.0.0.1) { return 404; }"
 
 
 @dataclass(frozen=True)
-class Warmed:
+class PageResult:
     """The result of a page request. ``status`` is 0 if there was no response."""
 
     path: str
@@ -53,10 +53,10 @@ class Warmed:
         return asdict(self)
 
 
-def serving_server(instance: Instance, config: NodeConfig) -> str:
+def active_server(instance: Instance, config: NodeConfig) -> str:
     port = config.terms[NGINX_PORT]
     applications = "".join(_upstream(app, port) for app in instance.together)
-    companions = "".join(_server_beside(app, port) for app in instance.beside)
+    companions = "".join(_companion_server(app, port) for app in instance.beside)
     sites = "".join(_site_server(host, text, config.address, port) for host, text in instance.sites.items())
     return f"""{applications}{companions}{sites}server {{
     listen {config.address}:{port} default_server;
@@ -64,7 +64,7 @@ def serving_server(instance: Instance, config: NodeConfig) -> str:
     listen {instance.address}:{port} default_server;
     server_name _;
     absolute_redirect off;
-    location = {WHICH} {{ {LOCAL_ONLY} default_type text/plain; return 200 "{instance.name}"; }}
+    location = {INSTANCE_PATH} {{ {LOCAL_ONLY} default_type text/plain; return 200 "{instance.name}"; }}
     location = /nginx-status {{ {LOCAL_ONLY} access_log off; stub_status; }}
 {instance.nginx}
 }}
@@ -80,7 +80,7 @@ def _upstream(instance: Instance, port: int) -> str:
     return f"upstream trivet_{instance.application} {{ server {instance.address}:{port}; }}\n"
 
 
-def _server_beside(instance: Instance, port: int) -> str:
+def _companion_server(instance: Instance, port: int) -> str:
     """Render a companion's server, used by sites and by applications that have a relationship to it."""
     return f"""server {{
     listen {instance.address}:{port} default_server;
@@ -119,21 +119,21 @@ def _candidate_socket(instance: Instance) -> Path:
     return SOCKETS.default / f"{instance.name}.candidate"
 
 
-def offer(instance: Instance) -> None:
+def add_candidate(instance: Instance) -> None:
     """Serve an instance on a local socket. If nginx rejects the configuration, the previous one is restored."""
-    _put(CANDIDATE, "".join(map(candidate_server, instance.together)))
+    _write_config(CANDIDATE, "".join(map(candidate_server, instance.together)))
     if is_active(NGINX):
         _reload()
 
 
-def withdraw() -> None:
+def remove_candidate() -> None:
     if CANDIDATE.exists():
         CANDIDATE.unlink()
         if is_active(NGINX):
             _reload()
 
 
-def warm(instance: Instance, redirects: int = REDIRECTS) -> list[Warmed]:
+def warm(instance: Instance, redirects: int = REDIRECTS) -> list[PageResult]:
     """Request the health and warm-up pages of the candidate and its companions.
 
     A companion's paths are prefixed with its application name.
@@ -146,21 +146,21 @@ def warm(instance: Instance, redirects: int = REDIRECTS) -> list[Warmed]:
     return [*_warm_one(instance, redirects), *companions]
 
 
-def _warm_one(instance: Instance, redirects: int) -> list[Warmed]:
+def _warm_one(instance: Instance, redirects: int) -> list[PageResult]:
     endpoint = _candidate_socket(instance)
-    deadline = time.monotonic() + TAKEN_SECONDS
-    while not _listens(endpoint):
+    deadline = time.monotonic() + RELOAD_SECONDS
+    while not _is_listening(endpoint):
         if time.monotonic() > deadline:
             raise AgentError(f"timed out waiting for nginx to listen for {instance.name}")
         time.sleep(POLL_SECONDS)
-    return _pages(instance, endpoint, redirects)
+    return _request_pages(instance, endpoint, redirects)
 
 
-def _listens(place: Path) -> bool:
+def _is_listening(endpoint: Path) -> bool:
     """Return whether a socket accepts connections. nginx creates the file shortly before it listens."""
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
         try:
-            connection.connect(str(place))
+            connection.connect(str(endpoint))
         except OSError:
             return False
     return True
@@ -176,35 +176,39 @@ def visitor_headers(instance: Instance) -> dict[str, str]:
     }
 
 
-def visit(instance: Instance, config: NodeConfig) -> list[Warmed]:
+def visit(instance: Instance, config: NodeConfig) -> list[PageResult]:
     """Request the active instance's health and warm-up pages through the port that the proxy uses."""
-    return _pages(instance, (config.address, config.terms[NGINX_PORT]))
+    return _request_pages(instance, (config.address, config.terms[NGINX_PORT]))
 
 
-def _pages(instance: Instance, place: Path | tuple[str, int], redirects: int = REDIRECTS) -> list[Warmed]:
+def _request_pages(
+    instance: Instance, endpoint: Path | tuple[str, int], redirects: int = REDIRECTS
+) -> list[PageResult]:
     """Request the pages. Redirects of the health page are not followed, because proxies do not follow them."""
     paths = dict.fromkeys((*instance.warm_up, instance.health_page))
     headers = visitor_headers(instance)
-    return [_ask(place, path, headers, 0 if path == instance.health_page else redirects) for path in paths]
+    return [_request_page(endpoint, path, headers, 0 if path == instance.health_page else redirects) for path in paths]
 
 
-def _ask(place: Path | tuple[str, int], path: str, headers: Mapping[str, str], redirects: int) -> Warmed:
+def _request_page(
+    endpoint: Path | tuple[str, int], path: str, headers: Mapping[str, str], redirects: int
+) -> PageResult:
     started, url = time.monotonic(), f"http://{headers['Host']}{path}"
     try:
-        response = _get(place, path, headers)
+        response = _get(endpoint, path, headers)
         for _ in range(redirects):
             target = urlsplit(url := urljoin(url, response.location))
             if response.status // 100 != 3 or target.netloc != headers["Host"]:
                 break
             page = urlunsplit(("", "", target.path or "/", target.query, ""))
-            response = _get(place, page, {**headers, "X-Forwarded-Proto": target.scheme})
+            response = _get(endpoint, page, {**headers, "X-Forwarded-Proto": target.scheme})
     except (OSError, ValueError, NoAnswer) as error:
-        return Warmed(path, 0, round(time.monotonic() - started, 3), str(error) or type(error).__name__)
-    return Warmed(path, response.status, round(time.monotonic() - started, 3))
+        return PageResult(path, 0, round(time.monotonic() - started, 3), str(error) or type(error).__name__)
+    return PageResult(path, response.status, round(time.monotonic() - started, 3))
 
 
-def _get(place: Path | tuple[str, int], path: str, headers: Mapping[str, str]) -> Response:
-    family, address = (socket.AF_UNIX, str(place)) if isinstance(place, Path) else (socket.AF_INET, place)
+def _get(endpoint: Path | tuple[str, int], path: str, headers: Mapping[str, str]) -> Response:
+    family, address = (socket.AF_UNIX, str(endpoint)) if isinstance(endpoint, Path) else (socket.AF_INET, endpoint)
     with socket.socket(family, socket.SOCK_STREAM) as connection:
         connection.settimeout(PAGE_SECONDS)
         connection.connect(address)
@@ -219,12 +223,12 @@ def serve(instance: Instance, config: NodeConfig) -> float:
     """
     started = time.monotonic()
     CANDIDATE.unlink(missing_ok=True)
-    _put(SERVING, serving_server(instance, config))
+    _write_config(SERVING, active_server(instance, config))
     if is_active(NGINX):
-        old = _workers()
+        old = _worker_pids()
         _reload()
-        _wait_taken(instance, config)
-        _wait_ended(old)
+        _wait_for_switch(instance, config)
+        _wait_for_exit(old)
     link = INSTANCES.default / f".{CURRENT}"
     link.unlink(missing_ok=True)
     link.symlink_to(instance.name)
@@ -232,29 +236,29 @@ def serve(instance: Instance, config: NodeConfig) -> float:
     # The inventory's pool no longer receives requests.
     pool = f"php{config.terms[PHP_VERSION]}-fpm.service"
     if is_active(pool):
-        run_command(["systemctl", "stop", pool], DRAINED_SECONDS)
+        run_command(["systemctl", "stop", pool], DRAIN_SECONDS)
     return round(time.monotonic() - started, 3)
 
 
-def serves(instance: Instance, config: NodeConfig) -> bool:
+def is_configured(instance: Instance, config: NodeConfig) -> bool:
     with contextlib.suppress(OSError):
-        return SERVING.read_text(encoding="utf-8") == serving_server(instance, config)
+        return SERVING.read_text(encoding="utf-8") == active_server(instance, config)
     return False
 
 
-def _wait_taken(instance: Instance, config: NodeConfig) -> None:
-    deadline = time.monotonic() + TAKEN_SECONDS
+def _wait_for_switch(instance: Instance, config: NodeConfig) -> None:
+    deadline = time.monotonic() + RELOAD_SECONDS
     while True:
         with contextlib.suppress(NoAnswer):
-            response = http_get("127.0.0.1", config.terms[NGINX_PORT], WHICH, Deadline(5.0))
+            response = http_get("127.0.0.1", config.terms[NGINX_PORT], INSTANCE_PATH, Deadline(5.0))
             if response.status == 200 and response.body.decode().strip() == instance.name:
                 return
         if time.monotonic() > deadline:
-            raise AgentError(f"nginx did not switch to {instance.name} within {TAKEN_SECONDS:.0f} s")
+            raise AgentError(f"nginx did not switch to {instance.name} within {RELOAD_SECONDS:.0f} s")
         time.sleep(POLL_SECONDS)
 
 
-def _workers() -> set[int]:
+def _worker_pids() -> set[int]:
     master_pid = run_command(["systemctl", "show", "--property=MainPID", "--value", NGINX], 30.0).stdout.strip()
     return _children(master_pid)
 
@@ -264,16 +268,16 @@ def _children(master: str) -> set[int]:
     return {int(pid) for pid in pids}
 
 
-def _wait_ended(workers: Iterable[int]) -> None:
+def _wait_for_exit(workers: Iterable[int]) -> None:
     """Wait for old nginx workers to exit. Until then, the old instance can still receive requests."""
-    deadline = time.monotonic() + DRAINED_SECONDS
+    deadline = time.monotonic() + DRAIN_SECONDS
     while any(Path(f"/proc/{worker}").exists() for worker in workers):
         if time.monotonic() > deadline:
-            raise AgentError(f"old nginx workers are still handling requests after {DRAINED_SECONDS:.0f} s")
+            raise AgentError(f"old nginx workers are still handling requests after {DRAIN_SECONDS:.0f} s")
         time.sleep(POLL_SECONDS)
 
 
-def _put(path: Path, text: str) -> None:
+def _write_config(path: Path, text: str) -> None:
     """Write an nginx configuration file. If ``nginx -t`` rejects it, restore the previous content and raise."""
     SERVERS.mkdir(exist_ok=True)
     before = path.read_text(encoding="utf-8") if path.exists() else None

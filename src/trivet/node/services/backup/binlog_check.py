@@ -26,7 +26,7 @@ from trivet.node.common.errors import AgentError
 READER = ("mariadb-binlog", "--no-defaults", "--verify-binlog-checksum")
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "TZ": "UTC"}
 HEAD_BYTES = 4096
-NEWEST = 4
+RECENT_LOGS = 4
 """Number of recent logs to check for a gap. A gap precedes the first log with a change after a server start."""
 _EVENT = re.compile(rb"^#(\d{6} +\d+:\d\d:\d\d) server id \d+ +end_log_pos (\d+)")
 _CHANGE = re.compile(rb"\tGTID (\d+)-\d+-(\d+)")
@@ -37,7 +37,7 @@ _POSITION = re.compile(rb"(\d+)-\d+-(\d+)")
 
 
 @dataclass(slots=True)
-class _End:
+class _LogEnd:
     """The end of the readable part of a log.
 
     Attributes:
@@ -51,7 +51,9 @@ class _End:
     size: int = 0
 
 
-def intact(logs: Sequence[Path], until: float, tell: Callable[[str], None], position: str = "") -> list[Path]:
+def replayable_logs(
+    logs: Sequence[Path], until: float, report: Callable[[str], None], position: str = ""
+) -> list[Path]:
     """Return the logs that can be replayed up to a given time. A damaged log is cut after its last complete change.
 
     Args:
@@ -64,40 +66,44 @@ def intact(logs: Sequence[Path], until: float, tell: Callable[[str], None], posi
         AgentError: Changes before ``until`` are missing. The message gives the latest restorable time.
     """
     usable: list[Path] = []
-    if logs and position and _begins_later(logs[0], position):
+    if logs and position and _starts_after(logs[0], position):
         raise AgentError(f"there is a gap between the backup and the first binary log, {logs[0].name}")
     for number, path in enumerate(logs):
         if usable and int(path.suffix[1:]) != int(usable[-1].suffix[1:]) + 1:
-            raise AgentError(f"the binary log before {path.name} is missing: {_instead(_end(usable[-1]).moment)}")
-        if usable and _lacks(path, usable[-1], position):
-            last = _last_change(usable)
+            raise AgentError(
+                f"the binary log before {path.name} is missing: {_restore_hint(_find_end(usable[-1]).moment)}"
+            )
+        if usable and _has_gap_before(path, usable[-1], position):
+            last = _last_change_time(usable)
             if until <= last:
                 return usable
-            raise AgentError(f"changes before binary log {path.name} were lost in a node failure: {_instead(last)}")
+            raise AgentError(
+                f"changes before binary log {path.name} were lost in a node failure: {_restore_hint(last)}"
+            )
         usable.append(path)
-        if _whole(path):
+        if _is_intact(path):
             continue
-        end, after = _end(path), logs[number + 1 : number + 2]
+        end, after = _find_end(path), logs[number + 1 : number + 2]
         os.truncate(path, end.size)
-        if after and _goes_on(after[0], end):
+        if after and _continues_after_restart(after[0], end):
             continue
         if until <= end.moment:
             return usable
         if until < float("inf") or after:
-            raise AgentError(f"binary log {path.name} is damaged: {_instead(end.moment)}")
-        tell(f"the last binary log is incomplete: changes after {_written(end.moment)} are lost")
+            raise AgentError(f"binary log {path.name} is damaged: {_restore_hint(end.moment)}")
+        report(f"the last binary log is incomplete: changes after {_format_time(end.moment)} are lost")
     return usable
 
 
-def lead_on(logs: Sequence[Path], position: str) -> bool:
+def continues_from(logs: Sequence[Path], position: str) -> bool:
     """Return whether a node's logs continue from a backup's GTID. Reads only the first and the most recent logs."""
-    newest = itertools.pairwise(logs[-NEWEST:])
-    return not _begins_later(logs[0], position) and not any(
-        _lacks(path, previous, position) for previous, path in newest
+    newest = itertools.pairwise(logs[-RECENT_LOGS:])
+    return not _starts_after(logs[0], position) and not any(
+        _has_gap_before(path, previous, position) for previous, path in newest
     )
 
 
-def counts_anew(logs: Sequence[Path], position: str, ended: float) -> bool:
+def has_sequence_reset(logs: Sequence[Path], position: str, ended: float) -> bool:
     """Return whether the cluster's sequence numbers restarted at 1 after a backup.
 
     This can happen after all members were down. The numbers then no longer show which changes the backup contains.
@@ -106,28 +112,28 @@ def counts_anew(logs: Sequence[Path], position: str, ended: float) -> bool:
         position: The backup's GTID.
         ended: When the backup finished, in epoch seconds.
     """
-    if b"0" not in _numbers(position.encode()):
+    if b"0" not in _sequence_numbers(position.encode()):
         return False
     for path in logs:
         with _read(path) as text:
             first = next(filter(None, map(_CHANGE.search, text.read(HEAD_BYTES).splitlines())), None)
         event = _EVENT.match(first.string) if first and (_domain(first[1]), first[2]) == (b"0", b"1") else None
-        if event and _moment_of(event) > ended:
+        if event and _event_time(event) > ended:
             return True
     return False
 
 
-def _moment_of(event: re.Match[bytes]) -> float:
+def _event_time(event: re.Match[bytes]) -> float:
     return timegm(time.strptime(event[1].decode(), "%y%m%d %H:%M:%S"))
 
 
-def _begins_later(path: Path, position: str) -> bool:
+def _starts_after(path: Path, position: str) -> bool:
     """Return whether there are changes between a GTID position and the start of a log."""
-    known = _numbers(position.encode())
-    return any(number > known.get(domain, number) for domain, number in _begin(path)[1].items())
+    known = _sequence_numbers(position.encode())
+    return any(number > known.get(domain, number) for domain, number in _read_header(path)[1].items())
 
 
-def _lacks(path: Path, former: Path, position: str) -> bool:
+def _has_gap_before(path: Path, previous: Path, position: str) -> bool:
     """Return whether sequence numbers are missing between a log and the previous one.
 
     After a power failure, a server receives the changes it missed from the cluster, but not those its log lost.
@@ -137,29 +143,29 @@ def _lacks(path: Path, former: Path, position: str) -> bool:
     if first is None:
         return False
     domain, number = _domain(first[1]), int(first[2])
-    before = _begin(path)[1].get(domain)
-    known = _numbers(position.encode()).get(domain, 0)
+    before = _read_header(path)[1].get(domain)
+    known = _sequence_numbers(position.encode()).get(domain, 0)
     if before is None or number <= max(before, known) + 1:
         return False
     # After a power failure, the log header may list an earlier change than the last one written.
-    return number > _end(former).changes.get(domain, 0) + 1
+    return number > _find_end(previous).changes.get(domain, 0) + 1
 
 
-def _last_change(logs: Sequence[Path]) -> float:
+def _last_change_time(logs: Sequence[Path]) -> float:
     """Return the end time of the last log that contains a change. An empty log may be from a later server start."""
-    ends = ((_end(path), _begin(path)[1]) for path in reversed(logs))
+    ends = ((_find_end(path), _read_header(path)[1]) for path in reversed(logs))
     return next((end.moment for end, before in ends if end.changes != before), 0.0)
 
 
-def _instead(moment: float) -> str:
-    return f"use --to '{_written(moment)}' to restore everything up to that time"
+def _restore_hint(timestamp: float) -> str:
+    return f"use --to '{_format_time(timestamp)}' to restore everything up to that time"
 
 
-def _written(moment: float) -> str:
-    return time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(moment))
+def _format_time(timestamp: float) -> str:
+    return time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(timestamp))
 
 
-def _whole(path: Path) -> bool:
+def _is_intact(path: Path) -> bool:
     result = subprocess.run([*READER, str(path)], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=ENVIRONMENT)
     return result.returncode == 0
 
@@ -174,12 +180,12 @@ def _read(path: Path) -> Iterator[IO[bytes]]:
         process.kill()
 
 
-def _end(path: Path) -> _End:
-    end, transaction = _End(_begin(path)[1]), None
+def _find_end(path: Path) -> _LogEnd:
+    end, transaction = _LogEnd(_read_header(path)[1]), None
     with _read(path) as lines:
         for line in lines:
             if event := _EVENT.match(line):
-                end.moment = _moment_of(event)
+                end.moment = _event_time(event)
                 # MariaDB 11 gives no end position for events between the start of a transaction and its commit.
                 end.size = int(event[2]) or end.size
                 transaction = _CHANGE.search(line) or transaction
@@ -190,21 +196,21 @@ def _end(path: Path) -> _End:
     return end
 
 
-def _goes_on(path: Path, end: _End) -> bool:
+def _continues_after_restart(path: Path, end: _LogEnd) -> bool:
     """Return whether a log starts at a server restart and needs no change that the previous log lacks."""
-    started, changes = _begin(path)
+    started, changes = _read_header(path)
     return started and all(number <= end.changes.get(domain, 0) for domain, number in changes.items())
 
 
-def _begin(path: Path) -> tuple[bool, dict[bytes, int]]:
+def _read_header(path: Path) -> tuple[bool, dict[bytes, int]]:
     """Return whether a log begins at server startup, and the last sequence number before it, by domain."""
     with _read(path) as text:
         head = text.read(HEAD_BYTES)
     listed = _LIST.search(head)
-    return b" at startup" in head, _numbers(listed[1]) if listed else {}
+    return b" at startup" in head, _sequence_numbers(listed[1]) if listed else {}
 
 
-def _numbers(positions: bytes) -> dict[bytes, int]:
+def _sequence_numbers(positions: bytes) -> dict[bytes, int]:
     """Return the highest sequence number of each GTID domain."""
     changes: dict[bytes, int] = {}
     for domain, number in _POSITION.findall(positions):
@@ -212,6 +218,6 @@ def _numbers(positions: bytes) -> dict[bytes, int]:
     return changes
 
 
-def _domain(written: bytes) -> bytes:
+def _domain(domain: bytes) -> bytes:
     """Map domain 1 to 0. Clusters formed by earlier Trivet versions switch from 1 to 0 after a full outage."""
-    return b"0" if written == b"1" else written
+    return b"0" if domain == b"1" else domain

@@ -13,9 +13,9 @@ from trivet.node.health.decode import decode
 DAY = 86400.0
 LATEST = float("inf")
 """Restore target that means the last change in the repository."""
-EVERY_DAYS = 3
+KEEP_ALL_DAYS = 3
 """Every backup is retained for this many days. The schedule matches Platform.sh's dedicated environments."""
-KEPT = (
+RETENTION = (
     (7.0, 1.0),
     (42.0, 7.0),
     (84.0, 14.0),
@@ -129,7 +129,7 @@ class Backup:
         return asdict(self)
 
 
-def backup_of(data: Mapping[str, Any], manifest: str = "", proof: Verification | None = None) -> Backup:
+def parse_manifest(data: Mapping[str, Any], manifest: str = "", proof: Verification | None = None) -> Backup:
     """Parse the output of :meth:`Backup.to_dict`, ignoring unknown keys.
 
     Raises:
@@ -143,64 +143,64 @@ def backup_of(data: Mapping[str, Any], manifest: str = "", proof: Verification |
     return replace(backup, manifest=manifest or backup.manifest, proof=proof or backup.proof)
 
 
-def proof_of(data: Mapping[str, Any]) -> Verification:
+def parse_verification(data: Mapping[str, Any]) -> Verification:
     try:
-        verification: Verification = decode(Verification, formats.BACKUP_PROOF.checked(dict(data)))
+        verification: Verification = decode(Verification, formats.BACKUP_VERIFICATION.checked(dict(data)))
     except TypeError as error:
         raise ValueError(f"invalid verification result: {error}") from error
     return verification
 
 
-def with_proofs(backups: Iterable[Backup], proofs: Mapping[str, Verification | None]) -> list[Backup]:
+def with_verifications(backups: Iterable[Backup], verifications: Mapping[str, Verification | None]) -> list[Backup]:
     """Return the backups, oldest first, each with its latest verification (None if that is unreadable)."""
-    updated = (replace(backup, proof=proofs.get(backup.id, backup.proof)) for backup in backups)
+    updated = (replace(backup, proof=verifications.get(backup.id, backup.proof)) for backup in backups)
     return sorted(updated, key=lambda backup: backup.began)
 
 
-def last_proven(backups: Sequence[Backup]) -> Backup | None:
+def last_verified(backups: Sequence[Backup]) -> Backup | None:
     return next((backup for backup in reversed(backups) if backup.proven), None)
 
 
-def to_prove(backups: Sequence[Backup]) -> Backup | None:
+def next_to_verify(backups: Sequence[Backup]) -> Backup | None:
     return backups[-1] if backups and backups[-1].proof is None else None
 
 
-def superfluous(backups: Sequence[Backup], now: float) -> list[Backup]:
+def expired_backups(backups: Sequence[Backup], now: float) -> list[Backup]:
     """Return the backups that the retention policy allows to be deleted. ``backups`` must be ordered oldest first.
 
     A named backup never expires, and no backup expires until a newer one has passed verification.
     """
-    verified = last_proven(backups)
+    verified = last_verified(backups)
     if verified is None:
         return []
     filled_slots: set[tuple[float, int]] = set()
     expired = []
     for backup in backups:
-        slot = _place(backup, now)
+        slot = _retention_slot(backup, now)
         if backup.keep or backup.began >= verified.began:
             continue
-        if slot is None or (slot != EVERY and slot in filled_slots):
+        if slot is None or (slot != KEEP_ALL_SLOT and slot in filled_slots):
             expired.append(backup)
         else:
             filled_slots.add(slot)
     return expired
 
 
-EVERY = (0.0, 0)
+KEEP_ALL_SLOT = (0.0, 0)
 
 
-def _place(item: Backup, now: float) -> tuple[float, int] | None:
+def _retention_slot(backup: Backup, now: float) -> tuple[float, int] | None:
     """Return the retention slot of a backup, or None if it is too old for any. Each slot retains one backup."""
-    age = (now - item.began) / DAY
-    if age < EVERY_DAYS:
-        return EVERY
-    for until, every in KEPT:
+    age = (now - backup.began) / DAY
+    if age < KEEP_ALL_DAYS:
+        return KEEP_ALL_SLOT
+    for until, every in RETENTION:
         if age < until:
-            return until, int(item.began // (every * DAY))
+            return until, int(backup.began // (every * DAY))
     return None
 
 
-def due(last: float | None, hours: float, now: float) -> bool:
+def is_due(last: float | None, hours: float, now: float) -> bool:
     """Return whether a backup is due, given the start time of the last one in epoch seconds.
 
     A start time in the future is ignored, because the clock was set back.
@@ -208,6 +208,6 @@ def due(last: float | None, hours: float, now: float) -> bool:
     return last is None or not 0 <= (now - last) / 3600 < hours
 
 
-def before(backups: Sequence[Backup], moment: float) -> Backup | None:
+def newest_before(backups: Sequence[Backup], timestamp: float) -> Backup | None:
     """Return the newest backup that had finished at the given time."""
-    return next((backup for backup in reversed(backups) if backup.ended <= moment), None)
+    return next((backup for backup in reversed(backups) if backup.ended <= timestamp), None)

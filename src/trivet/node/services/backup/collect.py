@@ -14,23 +14,23 @@ from trivet.node.health.external import Deadline, NoAnswer, run
 from trivet.node.services.backup.database import FLAG, flags
 from trivet.node.services.backup.facts import BackupFacts
 from trivet.node.services.backup.settings import load
-from trivet.node.services.backup.shared_state import FAILED, LAST, PROVEN, RUNNING, SHIPPED, UNPROVEN
+from trivet.node.services.backup.shared_state import FAILED, LAST, RUNNING, SHIPPED, VERIFICATION_FAILED, VERIFIED
 from trivet.node.specs.application import STORE
-from trivet.node.specs.backup import FOLDER
+from trivet.node.specs.backup import SHARED_STATE_DIRECTORY
 from trivet.node.specs.files import MOUNT
 
-NOTES = (LAST, FAILED, PROVEN, UNPROVEN, SHIPPED, RUNNING)
-READ = f"""
+STATE_FILES = (LAST, FAILED, VERIFIED, VERIFICATION_FAILED, SHIPPED, RUNNING)
+READ_SCRIPT = f"""
 test -d "$1" || mountpoint -q "$2" || exit
-for name in {" ".join(NOTES)}; do cat "$1/$name.json" 2>/dev/null || echo null; echo; done
+for name in {" ".join(STATE_FILES)}; do cat "$1/$name.json" 2>/dev/null || echo null; echo; done
 """
 """Fails if the volume is unavailable, because missing state files would then be misleading."""
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> BackupFacts:
-    directory = config.terms[MOUNT] / STORE / FOLDER
+    directory = config.terms[MOUNT] / STORE / SHARED_STATE_DIRECTORY
     # Read in a subprocess, so that a hung volume cannot block the collector.
-    result = run(["sh", "-c", READ, "sh", str(directory), str(config.terms[MOUNT])], deadline)
+    result = run(["sh", "-c", READ_SCRIPT, "sh", str(directory), str(config.terms[MOUNT])], deadline)
     if result.code != 0:
         raise NoAnswer(f"{config.terms[MOUNT]} is not mounted")
     lines = result.stdout.split("\n")

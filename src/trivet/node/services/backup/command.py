@@ -18,37 +18,37 @@ from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.backup import binary_logs, exchange, make, restore, stored
-from trivet.node.services.backup.catalogue import due, proof_of, to_prove
+from trivet.node.services.backup.catalogue import is_due, next_to_verify, parse_verification
 from trivet.node.services.backup.collect import collect
-from trivet.node.services.backup.database import FLAG, STREAM, flags, take_part
-from trivet.node.services.backup.eligibility import LOOK_SECONDS, WRITER, has_writer, why_not
-from trivet.node.services.backup.restored import Restored
-from trivet.node.services.backup.rules import troubles, under_way
+from trivet.node.services.backup.database import FLAG, STREAM, flags, rejoin_flow_control
+from trivet.node.services.backup.eligibility import CHECK_SECONDS, WRITER, has_writer, ineligibility_reason
+from trivet.node.services.backup.repository import Repository
+from trivet.node.services.backup.restored import RestoredServer
+from trivet.node.services.backup.rules import backup_problems, running_backup
 from trivet.node.services.backup.settings import load
 from trivet.node.services.backup.shared_state import (
     BACKUP,
     FAILED,
     LAST,
     LOG,
-    PROVEN,
     RUNNING,
     SHIPPED,
-    UNPROVEN,
-    Notes,
+    VERIFICATION_FAILED,
+    VERIFIED,
+    BackupState,
 )
-from trivet.node.services.backup.store import Store
 
 UNITS = ("trivet-backup.service", "trivet-backup-by-hand.service")
-PATIENCE_HOURS = 1.0
+WRITER_FALLBACK_HOURS = 1.0
 """Once a backup is this overdue, even the writer's node may create it: a slow minute is better than no backup."""
-ALONE_SECONDS = 150.0
+WRITER_UPLOAD_SECONDS = 150.0
 """If no other node has uploaded binary logs for this long, the writer's node uploads its own."""
 GAP_HOURS = 5 / 60
 """Backup interval while a node's binary logs do not continue from the last backup."""
 STOP_SECONDS = 120.0
 STOPPED_PAUSE_SECONDS = 3600.0
 """Delay before the next scheduled backup after an operator has stopped one."""
-STRANGER = (
+REBUILT_MESSAGE = (
     "the repository has backups from before this environment was rebuilt: restore one with `trivet restore`, or back "
     "up the current data with `trivet backup create`"
 )
@@ -72,13 +72,13 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
     add("due", run_due, "create a backup if one is due and this node is eligible")
     add("log", run_log, "upload the binary logs")
     add("list", run_list, "list the backups in the repository")
-    add("fit", run_fit, "check whether this node can create a backup")
+    add("fit", run_eligibility, "check whether this node can create a backup")
     stop = add("stop", run_stop, "stop the backup running on this node")
     stop.add_argument("--owner", default="", help="also pause scheduled backups, on behalf of this user")
     add("prune", run_prune, "delete expired backups")
     add("forget", run_forget, "delete backups from the repository").add_argument("id", nargs="+")
     add("next", run_next, "show the next backup to verify")
-    proved = add("proved", run_proved, "record a verification result, read as JSON from standard input")
+    proved = add("proved", run_record_verification, "record a verification result, read as JSON from standard input")
     proved.add_argument("id")
     dump = add("dump", run_dump, "write one part of a backup to standard output")
     dump.add_argument("id")
@@ -104,110 +104,112 @@ def _add_restore(add: Callable[..., argparse.ArgumentParser]) -> None:
     swap.add_argument("database")
     swap.add_argument("restored")
     swap.add_argument("kept")
-    add("give-way", run_give_way, "stop MariaDB and force a full state transfer at its next start")
+    add("give-way", run_force_resync, "stop MariaDB and force a full state transfer at its next start")
 
 
-def say(text: str) -> None:
+def print_progress(text: str) -> None:
     """Print a progress line. The backup continues if the caller has disconnected."""
     with contextlib.suppress(BrokenPipeError):
         sys.stderr.write(f"{text}\n")
         sys.stderr.flush()
 
 
-def _broken_off(_number: int, _frame: FrameType | None) -> NoReturn:
+def _raise_interrupted(_number: int, _frame: FrameType | None) -> NoReturn:
     raise AgentError("the backup was interrupted")
 
 
-def _alone(config: NodeConfig, work: Callable[[], dict[str, Any]]) -> dict[str, Any]:
+def _run_exclusively(config: NodeConfig, work: Callable[[], dict[str, Any]]) -> dict[str, Any]:
     """Run ``work`` under the cluster-wide backup lock. Signals become errors, so that cleanup runs."""
     for signal_number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
-        signal.signal(signal_number, _broken_off)
-    state = Notes(config)
-    with state.alone(BACKUP) as acquired:
+        signal.signal(signal_number, _raise_interrupted)
+    state = BackupState(config)
+    with state.try_lock(BACKUP) as acquired:
         if not acquired:
-            raise AgentError(f"a backup is already running on {state.doing(BACKUP)}")
+            raise AgentError(f"a backup is already running on {state.lock_holder(BACKUP)}")
         return work()
 
 
 def run_store(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
     """Initialize the repository if needed. A new repository resets the shared state, so a backup is due at once."""
-    created, node = Store(load()).ensure(), NodeConfig.from_mapping(config)
-    if created and Notes(node).read(LAST):
-        restore.begin_anew(node)
-        Notes(node).remove(PROVEN)
+    created, node = Repository(load()).ensure(), NodeConfig.from_mapping(config)
+    if created and BackupState(node).read(LAST):
+        restore.reset_backup_state(node)
+        BackupState(node).remove(VERIFIED)
     return {"made": created}
 
 
 def run_create(args: argparse.Namespace, config: Config) -> dict[str, Any]:
     node, settings = NodeConfig.from_mapping(config), load()
-    if not args.anywhere and (reason := why_not(node)):
+    if not args.anywhere and (reason := ineligibility_reason(node)):
         raise AgentError(f"{node.name} {reason}")
-    return _alone(node, lambda: make.make(node, settings, args.keep, args.owner, say).to_dict())
+    return _run_exclusively(
+        node, lambda: make.create_backup(node, settings, args.keep, args.owner, print_progress).to_dict()
+    )
 
 
 def run_due(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
     node, settings = NodeConfig.from_mapping(config), load()
-    last, now = (Notes(node).read(LAST) or {}).get("began"), time.time()
-    hours = min(settings.hours, GAP_HOURS) if Notes(node).gap() else settings.hours
-    if not due(last, hours, now) or Notes(node).waits():
+    last, now = (BackupState(node).read(LAST) or {}).get("began"), time.time()
+    hours = min(settings.hours, GAP_HOURS) if BackupState(node).has_log_gap() else settings.hours
+    if not is_due(last, hours, now) or BackupState(node).is_retry_delayed():
         return {"made": None}
-    reason = why_not(node)
-    is_overdue = last is not None and due(last, settings.hours + PATIENCE_HOURS, now)
+    reason = ineligibility_reason(node)
+    is_overdue = last is not None and is_due(last, settings.hours + WRITER_FALLBACK_HOURS, now)
     if reason and not (is_overdue and reason == WRITER):
         return {"made": None, "why": reason}
 
-    if last is None and stored.read_all(Store(settings)).any:
-        _refuse_to_follow(node)
-        return {"made": None, "why": STRANGER}
+    if last is None and stored.read_contents(Repository(settings)).any:
+        _record_rebuilt_environment(node)
+        return {"made": None, "why": REBUILT_MESSAGE}
 
     def work() -> dict[str, Any]:
         # Another node may have finished a backup in the meantime.
-        if (Notes(node).read(LAST) or {}).get("began") != last:
+        if (BackupState(node).read(LAST) or {}).get("began") != last:
             return {"made": None}
-        backup = make.make(node, settings, "", f"backup@{node.name}", say)
+        backup = make.create_backup(node, settings, "", f"backup@{node.name}", print_progress)
         try:
-            make.prune(settings, Store(settings), time.time(), Notes(node))
+            make.prune(settings, Repository(settings), time.time(), BackupState(node))
         except AgentError as error:
             # The backup itself succeeded, and the next one prunes again.
-            say(f"could not delete expired backups: {error}")
+            print_progress(f"could not delete expired backups: {error}")
         return {"made": backup.id}
 
-    return _alone(node, work)
+    return _run_exclusively(node, work)
 
 
-def _refuse_to_follow(node: NodeConfig) -> None:
+def _record_rebuilt_environment(node: NodeConfig) -> None:
     """Record that a rebuilt environment is not backed up while the repository has its earlier backups.
 
     The new, empty backup would be the newest, so an operator restoring in a hurry would get it.
     """
-    Notes(node).failed(STRANGER)
+    BackupState(node).failed(REBUILT_MESSAGE)
 
 
 def run_log(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
     node, settings = NodeConfig.from_mapping(config), load()
-    Store(settings).tidy()
-    state = Notes(node)
+    Repository(settings).remove_stale_prune_lock()
+    state = BackupState(node)
     if not (state.read(LAST) or {}).get("id"):
         return {"why": "there is no backup yet to replay binary logs on"}
-    reason = why_not(node, in_changes=True)
+    reason = ineligibility_reason(node, during_changes=True)
     shipped = (state.read(SHIPPED) or {}).get("at", 0.0)
     # If the other nodes are down, drained or missing logs, only the writer's node can upload.
-    if reason and not (reason == WRITER and (time.time() - shipped > ALONE_SECONDS or state.gap())):
+    if reason and not (reason == WRITER and (time.time() - shipped > WRITER_UPLOAD_SECONDS or state.has_log_gap())):
         return {"why": reason}
-    with state.alone(LOG) as acquired:
+    with state.try_lock(LOG) as acquired:
         if not acquired:
-            return {"why": f"{state.doing(LOG)} is already uploading"}
-        return binary_logs.ship(node.name, Store(settings), state)
+            return {"why": f"{state.lock_holder(LOG)} is already uploading"}
+        return binary_logs.ship(node.name, Repository(settings), state)
 
 
 def run_list(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
     """List the complete backups (oldest first), the damaged ones, and any running backup or problem."""
-    contents = stored.read_all(Store(load()))
+    contents = stored.read_contents(Repository(load()))
     messages: list[str] = []
     # After a total loss, the repository may exist before the shared volume does.
     with contextlib.suppress(NoAnswer):
-        facts = collect(NodeConfig.from_mapping(config), Deadline(LOOK_SECONDS))
-        notices = (*under_way(facts, time.time()), *troubles(facts, time.time()))
+        facts = collect(NodeConfig.from_mapping(config), Deadline(CHECK_SECONDS))
+        notices = (*running_backup(facts, time.time()), *backup_problems(facts, time.time()))
         # The empty list already shows that there is no backup.
         messages = [item.reason for item in notices if item.problem != "none"]
     if contents.unread:
@@ -217,37 +219,39 @@ def run_list(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
 
 def run_next(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
     """Return the newest backup if it needs verification. The shared state is checked first, because it is faster."""
-    state = Notes(NodeConfig.from_mapping(config))
-    verified_ids = {(state.read(name) or {}).get("id") for name in (PROVEN, UNPROVEN)}
+    state = BackupState(NodeConfig.from_mapping(config))
+    verified_ids = {(state.read(name) or {}).get("id") for name in (VERIFIED, VERIFICATION_FAILED)}
     if (state.read(LAST) or {}).get("id") in verified_ids | {None}:
         return {"backup": None}
-    backup = to_prove(stored.read_all(Store(load())).backups)
+    backup = next_to_verify(stored.read_contents(Repository(load())).backups)
     return {"backup": backup.to_dict() if backup else None}
 
 
-def run_proved(args: argparse.Namespace, config: Config) -> dict[str, Any]:
+def run_record_verification(args: argparse.Namespace, config: Config) -> dict[str, Any]:
     """Save a verification result in the repository, where it survives the loss of the nodes, then prune."""
     node, settings = NodeConfig.from_mapping(config), load()
-    repository = Store(settings)
-    make.note_proof(node, repository, args.id, proof_of(json.load(sys.stdin)))
-    return {"pruned": make.prune(settings, repository, time.time(), Notes(node))}
+    repository = Repository(settings)
+    make.record_verification(node, repository, args.id, parse_verification(json.load(sys.stdin)))
+    return {"pruned": make.prune(settings, repository, time.time(), BackupState(node))}
 
 
 def run_prune(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
     settings = load()
-    return {"pruned": make.prune(settings, Store(settings), time.time(), Notes(NodeConfig.from_mapping(config)))}
+    return {
+        "pruned": make.prune(settings, Repository(settings), time.time(), BackupState(NodeConfig.from_mapping(config)))
+    }
 
 
-def run_fit(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
+def run_eligibility(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
     """Report why this node cannot create a backup (``why`` is null if it can), and whether it has the writer."""
     node = NodeConfig.from_mapping(config)
-    return {"why": why_not(node), "writer": has_writer(node)}
+    return {"why": ineligibility_reason(node), "writer": has_writer(node)}
 
 
 def run_stop(args: argparse.Namespace, config: Config) -> dict[str, Any]:
     """Stop the backup running on this node. Any node may start a new one later."""
     node = NodeConfig.from_mapping(config)
-    stopped = _made_here(node)
+    stopped = _is_running_here(node)
     # systemd refuses to stop a unit that is not loaded, and a transient unit is unloaded when it exits.
     argv = ["systemctl", "list-units", "--plain", "--no-legend", "--state=active,activating,deactivating", *UNITS]
     units = [line.split()[0] for line in run_command(argv, 30.0).stdout.splitlines() if line.strip()]
@@ -255,9 +259,9 @@ def run_stop(args: argparse.Namespace, config: Config) -> dict[str, Any]:
         run_command(["systemctl", "stop", *units], STOP_SECONDS)
     if flags().get(FLAG):
         # The backup was killed before it could rejoin flow control.
-        take_part()
+        rejoin_flow_control()
     if stopped:
-        state = Notes(node)
+        state = BackupState(node)
         state.remove(RUNNING)
         state.remove(FAILED)
         if args.owner:
@@ -265,10 +269,10 @@ def run_stop(args: argparse.Namespace, config: Config) -> dict[str, Any]:
     return {"stopped": stopped}
 
 
-def _made_here(node: NodeConfig) -> bool:
+def _is_running_here(node: NodeConfig) -> bool:
     """Return whether this node is running a backup. Uses the local flag if the shared volume is unavailable."""
     try:
-        return (Notes(node).read(RUNNING) or {}).get("node") == node.name
+        return (BackupState(node).read(RUNNING) or {}).get("node") == node.name
     except AgentError:
         return flags().get(FLAG) is not None
 
@@ -278,13 +282,13 @@ def run_forget(args: argparse.Namespace, config: Config) -> dict[str, Any]:
     settings = load()
     if settings.append_only:
         raise AgentError("the repository is append-only (backup_append_only): delete backups on its host with restic")
-    repository = Store(settings)
-    contents = stored.read_all(repository)
-    names = [name if name in contents.damaged else stored.named(contents, name).id for name in args.id]
+    repository = Repository(settings)
+    contents = stored.read_contents(repository)
+    names = [name if name in contents.damaged else stored.find_in(contents, name).id for name in args.id]
     repository.forget(contents.of(names), prune=True)
-    after = stored.read_all(repository)
+    after = stored.read_contents(repository)
     with contextlib.suppress(AgentError, OSError):
-        make.correct(Notes(NodeConfig.from_mapping(config)), after, time.time())
+        make.reconcile_state(BackupState(NodeConfig.from_mapping(config)), after, time.time())
     if remaining := [name for name in names if after.of([name])]:
         raise AgentError(f"could not delete {', '.join(remaining)} from the repository")
     return {"forgotten": args.id}
@@ -292,18 +296,20 @@ def run_forget(args: argparse.Namespace, config: Config) -> dict[str, Any]:
 
 def run_dump(args: argparse.Namespace, _config: Config) -> NoReturn:
     """Stream one part of a backup to standard output, and exit with restic's exit code."""
-    repository = Store(load())
-    backup = stored.found(repository, args.id)
+    repository = Repository(load())
+    backup = stored.find_backup(repository, args.id)
     if args.part == "database":
-        repository.become(["dump", backup.database.snapshot, f"/{STREAM}"])
-    repository.become(["dump", backup.files.snapshot, backup.files.root])
+        repository.run_and_exit(["dump", backup.database.snapshot, f"/{STREAM}"])
+    repository.run_and_exit(["dump", backup.files.snapshot, backup.files.root])
 
 
 def run_load(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    repository = Store(load())
-    backup = restore.chosen(repository, args.id, args.to)
-    with restore.database_of(NodeConfig.from_mapping(config), repository, backup, args.to, say) as server:
-        rows = exchange.load_beside(server, args.database, args.table, args.into, say)
+    repository = Repository(load())
+    backup = restore.select_backup(repository, args.id, args.to)
+    with restore.restored_server(
+        NodeConfig.from_mapping(config), repository, backup, args.to, print_progress
+    ) as server:
+        rows = exchange.load_copy(server, args.database, args.table, args.into, print_progress)
     return {"backup": backup.id, "into": args.into, "rows": rows}
 
 
@@ -312,26 +318,33 @@ def run_exchange(args: argparse.Namespace, _config: Config) -> dict[str, Any]:
 
 
 def run_prepare(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    repository = Store(load())
-    backup = restore.chosen(repository, args.id, args.to)
-    restore.prepare(Restored(restore.FOLDER), NodeConfig.from_mapping(config), repository, backup, args.to, say)
+    repository = Repository(load())
+    backup = restore.select_backup(repository, args.id, args.to)
+    restore.prepare(
+        RestoredServer(restore.RESTORE_DIRECTORY),
+        NodeConfig.from_mapping(config),
+        repository,
+        backup,
+        args.to,
+        print_progress,
+    )
     return {"backup": backup.id}
 
 
 def run_install(args: argparse.Namespace, config: Config) -> dict[str, Any]:
     """Form a new cluster from the prepared data. MariaDB must be stopped on all other nodes."""
     kept = restore.install(args.id)
-    restore.begin_anew(NodeConfig.from_mapping(config))
+    restore.reset_backup_state(NodeConfig.from_mapping(config))
     return {"kept": kept}
 
 
-def run_give_way(_args: argparse.Namespace, _config: Config) -> dict[str, Any]:
-    restore.give_way()
+def run_force_resync(_args: argparse.Namespace, _config: Config) -> dict[str, Any]:
+    restore.force_state_transfer()
     return {"stopped": True}
 
 
 def run_files(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    repository = Store(load())
-    backup = restore.chosen(repository, args.id, args.to)
+    repository = Repository(load())
+    backup = restore.select_backup(repository, args.id, args.to)
     result = restore.restore_files(NodeConfig.from_mapping(config), repository, backup, args.path, args.into)
     return {"backup": backup.id, **result}

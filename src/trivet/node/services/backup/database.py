@@ -23,22 +23,22 @@ from trivet.node.common.flag_files import FlagFiles
 from trivet.node.health.config import MARIADB_SOCKET, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.backup.catalogue import Database
-from trivet.node.services.backup.rows import Rows
+from trivet.node.services.backup.repository import Repository
+from trivet.node.services.backup.rows import RowCounter
 from trivet.node.services.backup.settings import Settings
-from trivet.node.services.backup.store import Store
-from trivet.node.services.database.server import ask
+from trivet.node.services.database.server import run_sql
 from trivet.node.specs.backup import DIRECTORY, FLAGS_DIRECTORY
 
 STREAM = "database.mbstream"
 """File name of the mariadb-backup stream in the repository."""
 FLAG = "database"
 FLAG_SECONDS = 24 * 3600.0
-LAST = "Acquired locks for BACKUP STAGE BLOCK_COMMIT"
+COMMITS_BLOCKED = "Acquired locks for BACKUP STAGE BLOCK_COMMIT"
 """mariadb-backup prints this once commits are blocked. At that point the database and the copy are identical."""
 _POSITION = re.compile(r"binlog position: .*GTID of the last change '([^']*)'")
 CHUNK_MIB = 10
 """mariadb-backup's read size, and the unit of its ``--throttle`` option."""
-TOLD_SECONDS = 10.0
+PROGRESS_SECONDS = 10.0
 MIB = 2**20
 UNREPLICATED = (
     "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES"
@@ -47,7 +47,7 @@ UNREPLICATED = (
 )
 """MEMORY tables are excluded: their rows survive neither a backup nor a restart."""
 
-Tell = Callable[[str], None]
+Report = Callable[[str], None]
 
 
 def flags() -> FlagFiles:
@@ -62,52 +62,52 @@ def out_of_flow_control(config: NodeConfig, owner: str) -> Iterator[None]:
         return
     flags().set(FLAG, owner, FLAG_SECONDS)
     try:
-        ask("SET GLOBAL wsrep_desync = ON", Deadline(10))
+        run_sql("SET GLOBAL wsrep_desync = ON", Deadline(10))
         yield
     finally:
-        take_part()
+        rejoin_flow_control()
 
 
-def take_part() -> None:
-    if ask("SELECT @@global.wsrep_desync", Deadline(10)).strip() == "1":
-        ask("SET GLOBAL wsrep_desync = OFF", Deadline(10))
+def rejoin_flow_control() -> None:
+    if run_sql("SELECT @@global.wsrep_desync", Deadline(10)).strip() == "1":
+        run_sql("SET GLOBAL wsrep_desync = OFF", Deadline(10))
     flags().clear(FLAG)
 
 
-def unreplicated(config: NodeConfig) -> list[str]:
+def unreplicated_tables(config: NodeConfig) -> list[str]:
     """Return the tables that Galera does not replicate. This node may lack some of their rows."""
     try:
-        return ask(UNREPLICATED, Deadline(300)).splitlines() if len(config.members) > 1 else []
+        return run_sql(UNREPLICATED, Deadline(300)).splitlines() if len(config.members) > 1 else []
     except NoAnswer as error:
         raise AgentError(str(error)) from error
 
 
-class _Copy:
+class _CopyMonitor:
     """Parses mariadb-backup's output during a copy.
 
     Args:
         pause: Suspends mariadb-backup while the read view for the row counts is opened.
     """
 
-    def __init__(self, rows: Rows, pause: Callable[[], AbstractContextManager[None]]) -> None:
+    def __init__(self, rows: RowCounter, pause: Callable[[], AbstractContextManager[None]]) -> None:
         self._rows = rows
         self._pause = pause
-        self._seen: str | None = None
+        self._view_position: str | None = None
         self.position = ""
         self.last: deque[str] = deque(maxlen=5)
 
-    def hear(self, line: str) -> None:
+    def feed(self, line: str) -> None:
         self.last.append(line.strip())
-        if LAST in line:
+        if COMMITS_BLOCKED in line:
             with self._pause():
-                self._seen = self._rows.freeze()
+                self._view_position = self._rows.freeze()
         if match := _POSITION.search(line):
             self.position = match[1]
 
     @property
     def exact(self) -> bool:
         """Whether the read view is at exactly the copy's GTID. Always False without binary logs."""
-        return bool(self.position) and self._seen == self.position
+        return bool(self.position) and self._view_position == self.position
 
 
 @contextlib.contextmanager
@@ -121,7 +121,7 @@ def _paused(process: subprocess.Popen[bytes]) -> Iterator[None]:
 
 
 def copy_database(
-    config: NodeConfig, settings: Settings, store: Store, tags: Mapping[str, str], owner: str, tell: Tell
+    config: NodeConfig, settings: Settings, repository: Repository, tags: Mapping[str, str], owner: str, report: Report
 ) -> Database:
     """Stream the database into the repository.
 
@@ -130,25 +130,27 @@ def copy_database(
     """
     work_directory = DIRECTORY.default / "target"
     work_directory.mkdir(parents=True, exist_ok=True, mode=0o700)
-    with out_of_flow_control(config, owner), Rows(str(MARIADB_SOCKET)) as rows:
+    with out_of_flow_control(config, owner), RowCounter(str(MARIADB_SOCKET)) as rows:
         with (
             subprocess.Popen(
-                _words(settings, work_directory), stdout=subprocess.PIPE, stderr=subprocess.PIPE
+                _backup_command(settings, work_directory), stdout=subprocess.PIPE, stderr=subprocess.PIPE
             ) as backup,
-            store.taking(["--stdin", "--stdin-filename", STREAM], tags, stdin=_stream(backup.stdout)) as upload,
+            repository.start_upload(
+                ["--stdin", "--stdin-filename", STREAM], tags, stdin=_stream(backup.stdout)
+            ) as upload,
         ):
             # Leave restic as the pipe's only reader, so that the copy stops if restic dies.
             _stream(backup.stdout).close()
-            monitor = _Copy(rows, partial(_paused, backup))
-            with _told(backup.pid, tell), _ended(backup):
+            monitor = _CopyMonitor(rows, partial(_paused, backup))
+            with _report_progress(backup.pid, report), _kill_on_error(backup):
                 for line in _stream(backup.stderr):
-                    monitor.hear(line.decode(errors="replace"))
+                    monitor.feed(line.decode(errors="replace"))
             if backup.wait() != 0:
                 upload.process.terminate()
                 raise AgentError(f"mariadb-backup: {'; '.join(monitor.last)[-800:]}")
             saved = upload.result()
         counts = rows.count() if monitor.exact else {}
-    version = ask("SELECT VERSION()", Deadline(10)).strip()
+    version = run_sql("SELECT VERSION()", Deadline(10)).strip()
     return Database(
         snapshot=saved.snapshot,
         bytes=saved.bytes,
@@ -163,10 +165,10 @@ def copy_database(
 
 def cluster_uuid() -> str:
     """Return the UUID of this node's Galera cluster. A cluster formed from other data has a different one."""
-    return ask("SHOW STATUS LIKE 'wsrep_cluster_state_uuid'", Deadline(10)).partition("\t")[2].strip()
+    return run_sql("SHOW STATUS LIKE 'wsrep_cluster_state_uuid'", Deadline(10)).partition("\t")[2].strip()
 
 
-def _words(settings: Settings, work: Path) -> list[str]:
+def _backup_command(settings: Settings, work_directory: Path) -> list[str]:
     throttle = [f"--throttle={max(1, settings.database_mib // CHUNK_MIB)}"] if settings.database_mib else []
     return [
         "mariadb-backup",
@@ -174,7 +176,7 @@ def _words(settings: Settings, work: Path) -> list[str]:
         "--stream=mbstream",
         "--user=root",
         f"--socket={MARIADB_SOCKET}",
-        f"--target-dir={work}",
+        f"--target-dir={work_directory}",
         "--galera-info",
         *throttle,
     ]
@@ -186,7 +188,7 @@ def _stream(stream: IO[bytes] | None) -> IO[bytes]:
 
 
 @contextlib.contextmanager
-def _ended(process: subprocess.Popen[bytes]) -> Iterator[None]:
+def _kill_on_error(process: subprocess.Popen[bytes]) -> Iterator[None]:
     try:
         yield
     except BaseException:
@@ -196,13 +198,13 @@ def _ended(process: subprocess.Popen[bytes]) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def _told(pid: int, tell: Tell) -> Iterator[None]:
+def _report_progress(pid: int, report: Report) -> Iterator[None]:
     finished = threading.Event()
 
     def watch() -> None:
-        while not finished.wait(TOLD_SECONDS):
+        while not finished.wait(PROGRESS_SECONDS):
             with contextlib.suppress(OSError):
-                tell(f"database: {written(pid) // MIB} MiB copied")
+                report(f"database: {bytes_written(pid) // MIB} MiB copied")
 
     watcher = threading.Thread(target=watch, daemon=True)
     watcher.start()
@@ -213,6 +215,6 @@ def _told(pid: int, tell: Tell) -> Iterator[None]:
         watcher.join()
 
 
-def written(pid: int) -> int:
+def bytes_written(pid: int) -> int:
     lines = Path(f"/proc/{pid}/io").read_text(encoding="ascii").splitlines()
     return int(dict(line.split(": ") for line in lines)["wchar"])

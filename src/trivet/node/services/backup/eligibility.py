@@ -13,14 +13,14 @@ from trivet.node.services.host import collect as host
 from trivet.node.services.proxy import collect as proxy
 from trivet.node.services.proxy.facts import ProxiesFacts
 
-LOOK_SECONDS = 10.0
+CHECK_SECONDS = 10.0
 WRITER = "has the database writer"
 """The controller compares this text, so it must not change."""
-SERVING = ("Synced", "Donor")
+SYNCED_STATES = ("Synced", "Donor")
 """Prefixes of the Galera states in which a member has all the data."""
 
 
-def why_not(config: NodeConfig, *, in_changes: bool = False) -> str | None:
+def ineligibility_reason(config: NodeConfig, *, during_changes: bool = False) -> str | None:
     """Return why this node cannot create a backup now, or None if it can.
 
     Args:
@@ -28,14 +28,14 @@ def why_not(config: NodeConfig, *, in_changes: bool = False) -> str | None:
     """
     if config.web_only:
         return "is a web node"
-    deadline = Deadline(LOOK_SECONDS)
+    deadline = Deadline(CHECK_SECONDS)
     try:
-        return judged(
+        return reason_from_facts(
             config,
             host.collect(config, deadline),
             database.collect(config, deadline),
             proxy.collect(config, deadline),
-            in_changes=in_changes,
+            during_changes=during_changes,
         )
     except NoAnswer as error:
         return str(error)
@@ -43,21 +43,26 @@ def why_not(config: NodeConfig, *, in_changes: bool = False) -> str | None:
 
 def has_writer(config: NodeConfig) -> bool:
     try:
-        return not config.web_only and proxy_writer(proxy.collect(config, Deadline(LOOK_SECONDS))) == config.name
+        return not config.web_only and proxy_writer(proxy.collect(config, Deadline(CHECK_SECONDS))) == config.name
     except NoAnswer:
         return False
 
 
-def judged(
-    config: NodeConfig, machine: HostFacts, member: DatabaseFacts, proxies: ProxiesFacts, *, in_changes: bool = False
+def reason_from_facts(
+    config: NodeConfig,
+    machine: HostFacts,
+    member: DatabaseFacts,
+    proxies: ProxiesFacts,
+    *,
+    during_changes: bool = False,
 ) -> str | None:
-    if not in_changes and machine.vote is not None and machine.vote.mode == LeaseMode.HANDS_OFF:
+    if not during_changes and machine.vote is not None and machine.vote.mode == LeaseMode.HANDS_OFF:
         return f"{machine.vote.owner} holds the lease for: {machine.vote.purpose}"
     if machine.drains:
         return f"is drained by {next(iter(machine.drains.values())).owner}"
     if member.error is not None:
         return f"has a database that is not responding: {member.error}"
-    if len(config.members) > 1 and not (member.cluster_status == "Primary" and member.state.startswith(SERVING)):
+    if len(config.members) > 1 and not (member.cluster_status == "Primary" and member.state.startswith(SYNCED_STATES)):
         return f"has a database in state {member.state or 'unknown'}"
     # Checked last, so that a caller who overrides this reason knows that there is no other.
     if len(config.members) > 1 and proxy_writer(proxies) == config.name:

@@ -18,42 +18,42 @@ from typing import IO, Any
 
 from trivet.node.common.errors import AgentError
 from trivet.node.services.backup import page
-from trivet.node.services.backup.catalogue import Backup, Files, backup_of
-from trivet.node.services.backup.restored import Restored
+from trivet.node.services.backup.catalogue import Backup, Files, parse_manifest
+from trivet.node.services.backup.restored import RestoredServer
 from trivet.node.services.backup.rows import lines
-from trivet.node.services.database.tables import WITH_ROWS
+from trivet.node.services.database.tables import TABLES_WITH_ROWS
 
-SHOWN = 10
+MAX_PROBLEMS = 10
 """Maximum number of reported problems of one kind."""
-FOLDER = Path("/var/lib/restored")
+RESTORE_DIRECTORY = Path("/var/lib/restored")
 SMALL_BYTES = 256 * 2**10
-KEPT_BYTES = 256 * 2**20
+MAX_EXTRACTED_BYTES = 256 * 2**20
 """Maximum total size of the small files written to disk."""
 
 
-def database(backup: Backup, stream: IO[bytes], folder: Path = FOLDER) -> dict[str, Any]:
+def verify_database(backup: Backup, stream: IO[bytes], directory: Path = RESTORE_DIRECTORY) -> dict[str, Any]:
     """Restore a database from a stream and check its tables.
 
     Returns:
         ``seconds`` until the server responded, and a list of ``problems``.
     """
     started = time.monotonic()
-    server = Restored(folder)
+    server = RestoredServer(directory)
     try:
         server.fill(stream)
         server.prepare()
         with server.running():
             seconds = round(time.monotonic() - started, 1)
-            problems = [*_damaged(server), *different(backup.database.counts, server.rows())]
+            problems = [*_table_errors(server), *row_count_mismatches(backup.database.counts, server.rows())]
     except AgentError as error:
         return {"seconds": round(time.monotonic() - started, 1), "problems": [str(error)]}
     return {"seconds": seconds, "problems": problems}
 
 
-def _damaged(server: Restored) -> Iterator[str]:
+def _table_errors(server: RestoredServer) -> Iterator[str]:
     tables = server.ask(
         "SELECT CONCAT('`', REPLACE(TABLE_SCHEMA, '`', '``'), '`.`', REPLACE(TABLE_NAME, '`', '``'), '`')"
-        f" FROM information_schema.TABLES WHERE {WITH_ROWS}"
+        f" FROM information_schema.TABLES WHERE {TABLES_WITH_ROWS}"
         " AND TABLE_SCHEMA NOT IN ('information_schema', 'performance_schema')"
     )
     for table in lines(tables):
@@ -63,23 +63,25 @@ def _damaged(server: Restored) -> Iterator[str]:
                 yield f"{table}: {message}"
 
 
-def different(noted: Mapping[str, int], there: Mapping[str, int]) -> list[str]:
+def row_count_mismatches(expected: Mapping[str, int], actual: Mapping[str, int]) -> list[str]:
     mismatches = [
-        f"{name}: expected {number} rows, found {there.get(name, 'no table')}"
-        for name, number in sorted(noted.items())
-        if there.get(name) != number
+        f"{name}: expected {number} rows, found {actual.get(name, 'no table')}"
+        for name, number in sorted(expected.items())
+        if actual.get(name) != number
     ]
-    more = [f"and {len(mismatches) - SHOWN} more tables"] if len(mismatches) > SHOWN else []
-    return [*mismatches[:SHOWN], *more]
+    more = [f"and {len(mismatches) - MAX_PROBLEMS} more tables"] if len(mismatches) > MAX_PROBLEMS else []
+    return [*mismatches[:MAX_PROBLEMS], *more]
 
 
-def files(noted: Files, stream: IO[bytes], kept: Callable[[Path, int], bool] | None = None) -> dict[str, Any]:
+def verify_files(
+    expected: Files, stream: IO[bytes], should_extract: Callable[[Path, int], bool] | None = None
+) -> dict[str, Any]:
     """Read an archive of the shared files, and check the file count and the sampled checksums.
 
     Args:
         should_extract: Returns whether to write a file to its original path, given its path and size.
     """
-    started, count, missing, problems = time.monotonic(), 0, dict(noted.sample), []
+    started, count, missing, problems = time.monotonic(), 0, dict(expected.sample), []
     with tarfile.open(fileobj=stream, mode="r|") as archive:
         for member in archive:
             if not member.isfile():
@@ -87,16 +89,16 @@ def files(noted: Files, stream: IO[bytes], kept: Callable[[Path, int], bool] | N
             count += 1
             path = f"/{member.name.lstrip('/')}"
             checksum = missing.pop(path, None)
-            keep = kept is not None and kept(Path(path), member.size)
+            keep = should_extract is not None and should_extract(Path(path), member.size)
             if not keep and checksum is None:
                 continue
             digest = _digest(archive.extractfile(member), Path(path) if keep else None)
             if checksum is not None and digest != checksum:
                 problems.append(f"{member.name} does not match its checksum")
     problems += [f"{path} is missing" for path in sorted(missing)]
-    if count != noted.number:
-        problems.append(f"expected {noted.number} files, found {count}")
-    return {"seconds": round(time.monotonic() - started, 1), "problems": problems[:SHOWN]}
+    if count != expected.number:
+        problems.append(f"expected {expected.number} files, found {count}")
+    return {"seconds": round(time.monotonic() - started, 1), "problems": problems[:MAX_PROBLEMS]}
 
 
 def _digest(stream: IO[bytes] | None, copy: Path | None) -> str:
@@ -112,25 +114,25 @@ def _digest(stream: IO[bytes] | None, copy: Path | None) -> str:
     return digest.hexdigest()
 
 
-def _for_page(backup: Backup) -> Callable[[Path, int], bool]:
+def _page_file_filter(backup: Backup) -> Callable[[Path, int], bool]:
     """Return a filter for the files that the application may need: its release, and small files such as settings."""
-    remaining = KEPT_BYTES
+    remaining = MAX_EXTRACTED_BYTES
 
     def kept(path: Path, size: int) -> bool:
         nonlocal remaining
         small = size <= SMALL_BYTES and size <= remaining
         remaining -= size if small else 0
-        return small or page.wanted(path, Path(backup.files.root), backup)
+        return small or page.is_required(path, Path(backup.files.root), backup)
 
     return kept
 
 
 def main(part: str, manifest: Path) -> None:
     """Verify one part of a backup and print the result as JSON. The database and files are read from standard input."""
-    backup = backup_of(json.loads(manifest.read_text(encoding="utf-8")))
+    backup = parse_manifest(json.loads(manifest.read_text(encoding="utf-8")))
     parts = {
-        "database": lambda: database(backup, sys.stdin.buffer),
-        "files": lambda: files(backup.files, sys.stdin.buffer, _for_page(backup)),
-        "page": lambda: page.ask(backup, Restored(FOLDER)),
+        "database": lambda: verify_database(backup, sys.stdin.buffer),
+        "files": lambda: verify_files(backup.files, sys.stdin.buffer, _page_file_filter(backup)),
+        "page": lambda: page.verify_page(backup, RestoredServer(RESTORE_DIRECTORY)),
     }
     sys.stdout.write(json.dumps(parts[part]()) + "\n")

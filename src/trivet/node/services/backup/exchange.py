@@ -15,14 +15,14 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from trivet.node.common.command import run_command
-from trivet.node.common.definitions import as_text, in_base64
+from trivet.node.common.definitions import base64_command, decode_definitions
 from trivet.node.common.errors import AgentError
 from trivet.node.common.row_counts import count_differences, row_counts
 from trivet.node.common.sql import identifier, literal
 from trivet.node.health.config import MARIADB_SOCKET
-from trivet.node.health.external import silent_end
+from trivet.node.health.external import describe_exit
 from trivet.node.services.backup.rows import LARGEST_PACKET_BYTES, client, lines
-from trivet.node.services.database.tables import ALL
+from trivet.node.services.database.tables import MOVABLE_TABLES
 from trivet.node.specs.backup import DIRECTORY
 
 DUMP = (
@@ -32,11 +32,11 @@ DUMP = (
 LOAD_SECONDS = 12 * 3600.0
 LOCK_SECONDS = 30
 """Maximum wait for transactions that use one of the tables. Requests are blocked during the wait."""
-REPLICATED = "InnoDB"
+REPLICATED_ENGINE = "InnoDB"
 """The only engine whose rows Galera replicates."""
-FOREIGN = ("BLACKHOLE", "CONNECT", "FEDERATED", "MRG_MyISAM", "SPIDER")
+ROWLESS_ENGINES = ("BLACKHOLE", "CONNECT", "FEDERATED", "MRG_MyISAM", "SPIDER")
 """Engines whose tables store no rows."""
-VIEWS = (
+VIEWS_QUERY = (
     "SELECT CONCAT('CREATE OR REPLACE ALGORITHM=', ALGORITHM,"
     " ' DEFINER=`', REPLACE(DEFINER, '@', '`@`'), '` SQL SECURITY ', SECURITY_TYPE,"
     " ' VIEW `', REPLACE(TABLE_NAME, '`', '``'), '` AS ', VIEW_DEFINITION,"
@@ -44,20 +44,20 @@ VIEWS = (
     " FROM information_schema.VIEWS WHERE TABLE_SCHEMA = {} ORDER BY LENGTH(VIEW_DEFINITION)"
 )
 """Generates a CREATE statement for each view. Ordering by length puts most dependent views last."""
-DEFINED = (
+OBJECTS_QUERY = (
     "SELECT 'view', TABLE_NAME FROM information_schema.VIEWS WHERE TABLE_SCHEMA = {0}"
     " UNION ALL SELECT 'trigger', TRIGGER_NAME FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = {0}"
     " UNION ALL SELECT 'event', EVENT_NAME FROM information_schema.EVENTS WHERE EVENT_SCHEMA = {0}"
     " UNION ALL SELECT LOWER(ROUTINE_TYPE), ROUTINE_NAME FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = {0}"
 )
 """Lists a database's views, triggers, events and routines."""
-ASLEEP = re.compile(r"(PRESERVE )DISABLE ON (?:SLAVE|REPLICA) ")
+DISABLED_EVENT = re.compile(r"(PRESERVE )DISABLE ON (?:SLAVE|REPLICA) ")
 """Matches an event that is disabled because another node runs it. The backup may come from such a node."""
-LIST = "-- has: "
+OBJECT_LIST_PREFIX = "-- has: "
 """Prefix of the line in a definitions file that lists its objects as JSON."""
 
-Ask = Callable[[str], str]
-Tell = Callable[[str], None]
+Query = Callable[[str], str]
+Report = Callable[[str], None]
 
 
 class Server(Protocol):
@@ -71,7 +71,7 @@ class Server(Protocol):
         """Run a statement and return its rows, one per line and tab-separated."""
 
 
-def load_beside(server: Server, database: str, tables: Sequence[str], into: str, tell: Tell) -> dict[str, int]:
+def load_copy(server: Server, database: str, tables: Sequence[str], into: str, report: Report) -> dict[str, int]:
     """Copy a database from a restored server into a new database in the live cluster. Return the row counts by table.
 
     Args:
@@ -85,66 +85,68 @@ def load_beside(server: Server, database: str, tables: Sequence[str], into: str,
     if missing:
         raise AgentError(f"the backup of {database} has no table {', '.join(missing)}")
     selected = list(tables) or list(engines)
-    if live(f"SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = {literal(into)}"):
+    if query_live(f"SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = {literal(into)}"):
         raise AgentError(f"database {into} already exists: drop it or choose another name")
-    rows = {name: _rows(server.ask, database, name, engines[name]) for name in selected}
-    live(f"CREATE DATABASE {identifier(into)}")
-    tell(f"loading {len(selected)} tables of {database} into {into}")
+    rows = {name: _count_rows(server.ask, database, name, engines[name]) for name in selected}
+    query_live(f"CREATE DATABASE {identifier(into)}")
+    report(f"loading {len(selected)} tables of {database} into {into}")
     try:
-        _fill(server, database, {name: engines[name] for name in selected}, rows, into, tell)
-        _define(server.ask, str(server.socket), database, definitions(into))
+        _load_tables(server, database, {name: engines[name] for name in selected}, rows, into, report)
+        _save_definitions(server.ask, str(server.socket), database, definitions_path(into))
     except AgentError:
         # A partial database would look like a valid copy and block the next attempt.
         with suppress(AgentError):
-            live(f"DROP DATABASE {identifier(into)}")
+            query_live(f"DROP DATABASE {identifier(into)}")
         raise
     return rows
 
 
-def _fill(server: Server, database: str, engines: dict[str, str], rows: dict[str, int], into: str, tell: Tell) -> None:
+def _load_tables(
+    server: Server, database: str, engines: dict[str, str], rows: dict[str, int], into: str, report: Report
+) -> None:
     dump = [*DUMP, f"--socket={server.socket}", "--skip-triggers", "--dump-history"]
-    copied([*dump, "--no-data", database, *engines], into)
-    converted = _replicated(into, {name: engine for name, engine in engines.items() if rows[name]}, tell)
-    copied([*dump, "--no-create-info", database, *engines], into)
+    load_dump([*dump, "--no-data", database, *engines], into)
+    converted = _convert_to_innodb(into, {name: engine for name, engine in engines.items() if rows[name]}, report)
+    load_dump([*dump, "--no-create-info", database, *engines], into)
     for name, engine in converted.items():
         _change_engine(into, name, engine)
     if missing := set(engines) - set(_tables(into)):
         raise AgentError(f"{into} was not loaded completely: missing tables {', '.join(sorted(missing))}")
-    loaded = row_counts(live, into)
+    loaded = row_counts(query_live, into)
     if mismatches := count_differences({name: rows[name] for name in loaded}, loaded):
         raise AgentError(f"{into} was not loaded completely: {mismatches}")
 
 
-def _engines(ask: Ask, database: str) -> dict[str, str]:
+def _engines(ask: Query, database: str) -> dict[str, str]:
     """Return the engine of each table in a database. Sequences have an empty engine."""
     output = ask(
         "SELECT IF(TABLE_TYPE = 'SEQUENCE', '', COALESCE(ENGINE, '')), TABLE_NAME FROM information_schema.TABLES"
-        f" WHERE {ALL} AND TABLE_SCHEMA = {literal(database)} ORDER BY TABLE_NAME"
+        f" WHERE {MOVABLE_TABLES} AND TABLE_SCHEMA = {literal(database)} ORDER BY TABLE_NAME"
     )
     return {name: engine for engine, _, name in (line.partition("\t") for line in lines(output))}
 
 
-def _rows(ask: Ask, database: str, table: str, engine: str) -> int:
-    if not engine or engine in FOREIGN:
+def _count_rows(ask: Query, database: str, table: str, engine: str) -> int:
+    if not engine or engine in ROWLESS_ENGINES:
         return 0
     return int(ask(f"SELECT COUNT(*) FROM {identifier(database)}.{identifier(table)}"))
 
 
-def _replicated(database: str, engines: dict[str, str], tell: Tell) -> dict[str, str]:
+def _convert_to_innodb(database: str, engines: dict[str, str], report: Report) -> dict[str, str]:
     """Convert tables to InnoDB for loading, and return their original engines.
 
     Galera replicates only InnoDB rows, but replicates ``ALTER TABLE`` for every engine.
     """
     changed: dict[str, str] = {}
-    if live("SELECT @@wsrep_on").strip() != "1":
+    if query_live("SELECT @@wsrep_on").strip() != "1":
         return changed
     for name, engine in engines.items():
-        if engine == REPLICATED or not engine:
+        if engine == REPLICATED_ENGINE or not engine:
             continue
         try:
-            _change_engine(database, name, REPLICATED)
+            _change_engine(database, name, REPLICATED_ENGINE)
         except AgentError as error:
-            tell(f"cannot convert {name} from {engine} to InnoDB, so only this node gets its rows: {error}")
+            report(f"cannot convert {name} from {engine} to InnoDB, so only this node gets its rows: {error}")
         else:
             changed[name] = engine
     return changed
@@ -153,18 +155,18 @@ def _replicated(database: str, engines: dict[str, str], tell: Tell) -> dict[str,
 def _change_engine(database: str, table: str, engine: str) -> None:
     # In strict mode, InnoDB rejects the table options of other engines.
     name = f"{identifier(database)}.{identifier(table)}"
-    live(f"SET SESSION innodb_strict_mode = OFF; ALTER TABLE {name} ENGINE = {engine}")
+    query_live(f"SET SESSION innodb_strict_mode = OFF; ALTER TABLE {name} ENGINE = {engine}")
 
 
-def copied(dump: Sequence[str], into: str, *, go_on: bool = False) -> None:
+def load_dump(dump: Sequence[str], into: str, *, force: bool = False) -> None:
     """Pipe a command's SQL output into a database of the live cluster.
 
     Args:
         force: Ignore statements that fail.
     """
-    loader = [*client(str(MARIADB_SOCKET)), *(["--force"] if go_on else [])]
+    loader = [*client(str(MARIADB_SOCKET)), *(["--force"] if force else [])]
     with (
-        _for_large_rows() as option,
+        _large_packet_option() as option,
         subprocess.Popen(dump, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as reader,
         subprocess.Popen(
             [*loader, option, into],
@@ -176,65 +178,69 @@ def copied(dump: Sequence[str], into: str, *, go_on: bool = False) -> None:
         reader.stdout.close()
         load_errors = writer.communicate()[1].decode(errors="replace").strip()
         dump_errors = reader.communicate()[1].decode(errors="replace").strip()
-    if (writer.returncode != 0 and not go_on) or reader.returncode != 0:
+    if (writer.returncode != 0 and not force) or reader.returncode != 0:
         raise AgentError(f"{into} was not loaded completely: {load_errors or dump_errors}")
 
 
 @contextmanager
-def _for_large_rows() -> Iterator[str]:
+def _large_packet_option() -> Iterator[str]:
     """Raise the packet limit for one client, and yield the client option that resets it.
 
     A dumped row can be twice the server's limit. A connection keeps the limit that applied when it was opened.
     """
-    reset = f"SET GLOBAL max_allowed_packet = {int(live('SELECT @@global.max_allowed_packet'))}"
-    live(f"SET GLOBAL max_allowed_packet = {LARGEST_PACKET_BYTES}")
+    reset = f"SET GLOBAL max_allowed_packet = {int(query_live('SELECT @@global.max_allowed_packet'))}"
+    query_live(f"SET GLOBAL max_allowed_packet = {LARGEST_PACKET_BYTES}")
     try:
         yield f"--init-command={reset}"
     finally:
         with suppress(AgentError):
-            live(reset)
+            query_live(reset)
 
 
-def live(statement: str) -> str:
+def query_live(statement: str) -> str:
     # Use standard input: a statement that names every table of a large shop is too long for an argument.
     argv = client(str(MARIADB_SOCKET))
     result = subprocess.run(argv, input=statement, capture_output=True, text=True, errors="replace", check=False)
     if result.returncode != 0:
         # The client echoes the statement before the error.
-        raise AgentError(f"mariadb: {(result.stderr.strip() or silent_end(result.returncode)).splitlines()[-1]}")
+        raise AgentError(f"mariadb: {(result.stderr.strip() or describe_exit(result.returncode)).splitlines()[-1]}")
     return result.stdout
 
 
-def definitions(database: str) -> Path:
+def definitions_path(database: str) -> Path:
     return DIRECTORY.default / f"{database}.sql"
 
 
-def _define(ask: Ask, socket: str, database: str, path: Path) -> None:
+def _save_definitions(ask: Query, socket: str, database: str, path: Path) -> None:
     """Save a database's triggers, routines, events and views to a file, because they cannot move with its tables.
 
     Views are read as text. A view whose table is missing cannot be dumped, which is likely when a restore is needed.
     """
     server = [*DUMP, f"--socket={socket}", "--no-data", "--no-create-info"]
-    output = run_command(in_base64([*server, "--triggers", "--routines", "--events", database]), LOAD_SECONDS).stdout
+    output = run_command(
+        base64_command([*server, "--triggers", "--routines", "--events", database]), LOAD_SECONDS
+    ).stdout
     try:
-        dumped = ASLEEP.sub(r"\1ENABLE ", as_text(output))
+        dumped = DISABLED_EVENT.sub(r"\1ENABLE ", decode_definitions(output))
     except ValueError as error:
         raise AgentError(f"{database}: {error}") from error
-    names = json.dumps(lines(ask(DEFINED.format(literal(database)))))
+    names = json.dumps(lines(ask(OBJECTS_QUERY.format(literal(database)))))
     path.parent.mkdir(parents=True, exist_ok=True, mode=0o711)
     path.touch(mode=0o600)
-    path.write_text(f"{LIST}{names}\n{dumped}\n{ask(VIEWS.format(literal(database)))}", encoding="utf-8")
+    path.write_text(
+        f"{OBJECT_LIST_PREFIX}{names}\n{dumped}\n{ask(VIEWS_QUERY.format(literal(database)))}", encoding="utf-8"
+    )
 
 
-def _make_defined(database: str, noted: Path) -> list[str]:
+def _create_definitions(database: str, path: Path) -> list[str]:
     """Create the objects in a definitions file and return those that failed."""
     # The second pass creates views that depend on later ones.
-    copied(["cat", str(noted), str(noted)], database, go_on=True)
-    with noted.open(encoding="utf-8") as stream:
+    load_dump(["cat", str(path), str(path)], database, force=True)
+    with path.open(encoding="utf-8") as stream:
         first = stream.readline()
     # Earlier Trivet versions did not list the objects.
-    selected = json.loads(first[len(LIST) :]) if first.startswith(LIST) else []
-    existing = lines(live(DEFINED.format(literal(database))))
+    selected = json.loads(first[len(OBJECT_LIST_PREFIX) :]) if first.startswith(OBJECT_LIST_PREFIX) else []
+    existing = lines(query_live(OBJECTS_QUERY.format(literal(database))))
     return [item.replace("\t", " ") for item in selected if item not in existing]
 
 
@@ -253,9 +259,9 @@ def exchange(database: str, restored: str, kept: str) -> dict[str, Any]:
     restored_tables, live_tables = _tables(restored), _tables(database)
     if not restored_tables:
         raise AgentError(f"{restored} has no tables")
-    kept = _free(kept)
-    live(f"CREATE DATABASE IF NOT EXISTS {identifier(kept)}")
-    _define(live, str(MARIADB_SOCKET), database, definitions(kept))
+    kept = _unused_database_name(kept)
+    query_live(f"CREATE DATABASE IF NOT EXISTS {identifier(kept)}")
+    _save_definitions(query_live, str(MARIADB_SOCKET), database, definitions_path(kept))
     moves = [
         *(
             f"{identifier(database)}.{identifier(table)} TO {identifier(kept)}.{identifier(table)}"
@@ -268,27 +274,27 @@ def exchange(database: str, restored: str, kept: str) -> dict[str, Any]:
     ]
     try:
         query = f"SELECT TRIGGER_NAME FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = {literal(database)}"
-        for trigger in lines(live(query)):
-            live(f"DROP TRIGGER {identifier(database)}.{identifier(trigger)}")
-        live(f"SET SESSION lock_wait_timeout = {LOCK_SECONDS}; RENAME TABLE {', '.join(moves)}")
+        for trigger in lines(query_live(query)):
+            query_live(f"DROP TRIGGER {identifier(database)}.{identifier(trigger)}")
+        query_live(f"SET SESSION lock_wait_timeout = {LOCK_SECONDS}; RENAME TABLE {', '.join(moves)}")
     except AgentError:
         # The rename may have succeeded even though the response was lost.
         if _tables(restored):
-            _make_defined(database, definitions(kept))
+            _create_definitions(database, definitions_path(kept))
             raise
-    live(f"DROP DATABASE {identifier(restored)}")
-    definitions_file, missing = definitions(restored), []
+    query_live(f"DROP DATABASE {identifier(restored)}")
+    definitions_file, missing = definitions_path(restored), []
     if definitions_file.exists():
-        missing = _make_defined(database, definitions_file)
+        missing = _create_definitions(database, definitions_file)
         definitions_file.unlink()
     return {"tables": len(restored_tables), "kept": f"database {kept}", **({"missing": missing} if missing else {})}
 
 
-def _free(name: str) -> str:
+def _unused_database_name(name: str) -> str:
     """Return a database name that has no tables. An earlier restore of the same backup may have used ``name``."""
     names: Iterable[str] = (name, *(f"{name}_{number}" for number in range(2, 100)))
     return next(item for item in names if not _tables(item))
 
 
 def _tables(database: str) -> list[str]:
-    return list(_engines(live, database))
+    return list(_engines(query_live, database))

@@ -3,17 +3,17 @@
 
 from __future__ import annotations
 
-from trivet.node.common.listed_flags import Config, FlagKind, Listed, look_files
-from trivet.node.services.backup.database import flags, take_part
+from trivet.node.common.listed_flags import Config, FlagKind, ListedFlag, list_flag_files
+from trivet.node.services.backup.database import flags, rejoin_flow_control
 
 
-def look_copies(_config: Config) -> list[Listed]:
-    return look_files(flags(), "backup", "the database is out of flow control for a backup")
+def list_flags(_config: Config) -> list[ListedFlag]:
+    return list_flag_files(flags(), "backup", "the database is out of flow control for a backup")
 
 
-def undo_copy(_name: str, _config: Config) -> str:
-    take_part()
+def clear_flag(_name: str, _config: Config) -> str:
+    rejoin_flow_control()
     return "rejoined flow control"
 
 
-FLAGS = {"backup": FlagKind(look_copies, undo_copy)}
+FLAGS = {"backup": FlagKind(list_flags, clear_flag)}

@@ -13,55 +13,63 @@ from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import instance
 from trivet.node.services.backup import binary_logs
-from trivet.node.services.backup.catalogue import Backup, Verification, backup_of, last_proven, superfluous
-from trivet.node.services.backup.database import copy_database, unreplicated
+from trivet.node.services.backup.catalogue import Backup, Verification, expired_backups, last_verified, parse_manifest
+from trivet.node.services.backup.database import copy_database, unreplicated_tables
 from trivet.node.services.backup.files import copy_files
-from trivet.node.services.backup.restic_errors import Unread
+from trivet.node.services.backup.repository import Repository
+from trivet.node.services.backup.restic_errors import UnreadableFile
 from trivet.node.services.backup.settings import Settings
-from trivet.node.services.backup.shared_state import FAILED, LAST, PROVEN, UNPROVEN, Notes
-from trivet.node.services.backup.store import Store
-from trivet.node.services.backup.stored import DATABASE, FILES, MANIFEST, PROOF, Stored, found, read_all
+from trivet.node.services.backup.shared_state import FAILED, LAST, VERIFICATION_FAILED, VERIFIED, BackupState
+from trivet.node.services.backup.stored import (
+    DATABASE,
+    FILES,
+    MANIFEST,
+    VERIFICATION,
+    RepositoryContents,
+    find_backup,
+    read_contents,
+)
 from trivet.node.specs.web import PHP_VERSION
 
-SHOWN = 5
+MAX_LISTED = 5
 """Maximum number of unreadable files or unreplicated tables to record."""
 
-Tell = Callable[[str], None]
+Report = Callable[[str], None]
 
 
-def make(config: NodeConfig, settings: Settings, keep: str, owner: str, tell: Tell) -> Backup:
+def create_backup(config: NodeConfig, settings: Settings, keep: str, owner: str, report: Report) -> Backup:
     """Create a backup and record the result. After a failure, data already uploaded is not sent again.
 
     Args:
         keep: Name under which to retain it indefinitely; empty to apply the retention policy.
         owner: Recorded as the owner of the flow control flag.
     """
-    state = Notes(config)
+    state = BackupState(config)
     try:
-        with state.running(owner, tell) as report_progress:
-            tables = unreplicated(config)
-            backup, unread = _made(config, settings, keep, owner, report_progress)
+        with state.running(owner, report) as report_progress:
+            tables = unreplicated_tables(config)
+            backup, unread = _create(config, settings, keep, owner, report_progress)
     except BaseException as error:
         state.failed(str(error) or type(error).__name__)
         raise
     first = (state.read(LAST) or {}).get("first") or backup.began
     record = {"id": backup.id, "began": backup.began, "ended": backup.ended, "node": backup.node, "first": first}
-    record |= {"unreplicated": tables[:SHOWN]}
-    unread_files = [f"{item.path}: {item.reason}" for item in unread[:SHOWN]]
+    record |= {"unreplicated": tables[:MAX_LISTED]}
+    unread_files = [f"{item.path}: {item.reason}" for item in unread[:MAX_LISTED]]
     state.write(LAST, {**record, "position": backup.database.position, "unread": len(unread), "lacks": unread_files})
     state.remove(FAILED)
     return backup
 
 
-def _made(
-    config: NodeConfig, settings: Settings, keep: str, owner: str, tell: Tell
-) -> tuple[Backup, tuple[Unread, ...]]:
-    repository, started = Store(settings), time.time()
+def _create(
+    config: NodeConfig, settings: Settings, keep: str, owner: str, report: Report
+) -> tuple[Backup, tuple[UnreadableFile, ...]]:
+    repository, started = Repository(settings), time.time()
     name = time.strftime("%Y%m%d-%H%M%S", time.gmtime(started))
-    repository.free()
-    tell(f"backup {name}: copying the database")
-    database = copy_database(config, settings, repository, {"backup": name, "part": DATABASE}, owner, tell)
-    tell(f"backup {name}: copying the shared files")
+    repository.wait_until_unlocked()
+    report(f"backup {name}: copying the database")
+    database = copy_database(config, settings, repository, {"backup": name, "part": DATABASE}, owner, report)
+    report(f"backup {name}: copying the shared files")
     files, unread = copy_files(config, settings, repository, {"backup": name, "part": FILES})
     current = instance.current()
     php, extensions = _runtime(config, current)
@@ -79,49 +87,55 @@ def _made(
         extensions=extensions,
     )
     saved = repository.save(f"{MANIFEST}.json", json.dumps(backup.to_dict()), {"backup": name, "part": MANIFEST})
-    return backup_of(backup.to_dict(), saved.snapshot), unread
+    return parse_manifest(backup.to_dict(), saved.snapshot), unread
 
 
 def _runtime(config: NodeConfig, name: str | None) -> tuple[str, tuple[str, ...]]:
     """Return an instance's PHP version and extensions, which verification must install."""
-    if name not in instance.known():
+    if name not in instance.list_names():
         return "", ()
     active = instance.load(str(name))
     return active.php or config.terms[PHP_VERSION], active.extensions
 
 
-def note_proof(config: NodeConfig, store: Store, name: str, proof: Verification) -> None:
+def record_verification(config: NodeConfig, repository: Repository, name: str, verification: Verification) -> None:
     """Save a verification result in the repository and in the shared state."""
-    backup = found(store, name)
-    store.save(f"{PROOF}.json", json.dumps(asdict(proof)), {"backup": backup.id, "part": PROOF})
-    state = Notes(config)
-    if proof.good:
-        _note_proven(state, backup, proof)
-        state.remove(UNPROVEN)
+    backup = find_backup(repository, name)
+    repository.save(
+        f"{VERIFICATION}.json", json.dumps(asdict(verification)), {"backup": backup.id, "part": VERIFICATION}
+    )
+    state = BackupState(config)
+    if verification.good:
+        _record_verified(state, backup, verification)
+        state.remove(VERIFICATION_FAILED)
     else:
-        state.write(UNPROVEN, {"id": backup.id, "at": proof.at, "problems": list(proof.problems)})
+        state.write(
+            VERIFICATION_FAILED, {"id": backup.id, "at": verification.at, "problems": list(verification.problems)}
+        )
 
 
-def _note_proven(notes: Notes, backup: Backup, proof: Verification) -> None:
-    notes.write(PROVEN, {"id": backup.id, "began": backup.began, "at": proof.at, "seconds": proof.seconds})
+def _record_verified(state: BackupState, backup: Backup, verification: Verification) -> None:
+    state.write(
+        VERIFIED, {"id": backup.id, "began": backup.began, "at": verification.at, "seconds": verification.seconds}
+    )
 
 
-def correct(notes: Notes, there: Stored, now: float) -> None:
+def reconcile_state(state: BackupState, contents: RepositoryContents, now: float) -> None:
     """Update the shared state if the verified backup that it names is no longer in the repository."""
-    name = (notes.read(PROVEN) or {}).get("id")
-    is_gone = name in there.lost or (name not in there.damaged and not there.unread)
-    if name is None or not is_gone or any(item.id == name for item in there.backups):
+    name = (state.read(VERIFIED) or {}).get("id")
+    is_gone = name in contents.lost or (name not in contents.damaged and not contents.unread)
+    if name is None or not is_gone or any(item.id == name for item in contents.backups):
         return
-    if name in there.lost:
-        notes.write(UNPROVEN, {"id": name, "at": now, "problems": [there.damaged[name]]})
-    verified = last_proven(there.backups)
+    if name in contents.lost:
+        state.write(VERIFICATION_FAILED, {"id": name, "at": now, "problems": [contents.damaged[name]]})
+    verified = last_verified(contents.backups)
     if verified is None or verified.proof is None:
-        notes.remove(PROVEN)
+        state.remove(VERIFIED)
     else:
-        _note_proven(notes, verified, verified.proof)
+        _record_verified(state, verified, verified.proof)
 
 
-def prune(settings: Settings, store: Store, now: float, notes: Notes | None = None) -> list[str]:
+def prune(settings: Settings, repository: Repository, now: float, state: BackupState | None = None) -> list[str]:
     """Delete expired backups and the remains of interrupted ones. Return the IDs of the expired backups.
 
     Snapshots of a backup that has a manifest are retained even if the manifest is currently unreadable.
@@ -129,11 +143,11 @@ def prune(settings: Settings, store: Store, now: float, notes: Notes | None = No
     Args:
         state: If given, it is reconciled with the repository.
     """
-    contents = read_all(store)
-    if notes is not None:
+    contents = read_contents(repository)
+    if state is not None:
         with contextlib.suppress(AgentError, OSError):
-            correct(notes, contents, now)
-    expired = [item.id for item in superfluous(contents.backups, now)]
-    binary_logs.prune(settings, store, now)
-    store.forget([*contents.of(expired), *contents.broken_off(now)], prune=True)
+            reconcile_state(state, contents, now)
+    expired = [item.id for item in expired_backups(contents.backups, now)]
+    binary_logs.prune(settings, repository, now)
+    repository.forget([*contents.of(expired), *contents.orphaned_snapshots(now)], prune=True)
     return expired

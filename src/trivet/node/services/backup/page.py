@@ -22,17 +22,17 @@ from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.backup.catalogue import Backup
-from trivet.node.services.backup.restored import Restored
+from trivet.node.services.backup.restored import RestoredServer
 from trivet.node.specs.application import HOME, STORE
 
-VARIABLE = "MAGENTO_CLOUD_"
+VARIABLE_PREFIX = "MAGENTO_CLOUD_"
 PORT = 8899
 PAGE_SECONDS = 60.0
 START_SECONDS = 30.0
-SAID_BYTES = 200
+MAX_BODY_BYTES = 200
 
 
-def wanted(path: Path, root: Path, backup: Backup) -> bool:
+def is_required(path: Path, root: Path, backup: Backup) -> bool:
     """Return whether a file is the backup's release archive or instance description."""
     if not backup.instance:
         return False
@@ -41,7 +41,7 @@ def wanted(path: Path, root: Path, backup: Backup) -> bool:
     return path in (directory / "releases" / f"{release}.tar.zst", directory / "instances" / f"{backup.instance}.json")
 
 
-def ask(backup: Backup, server: Restored) -> dict[str, Any]:
+def verify_page(backup: Backup, server: RestoredServer) -> dict[str, Any]:
     """Start the application on the restored database and request its health page.
 
     Args:
@@ -56,12 +56,12 @@ def ask(backup: Backup, server: Restored) -> dict[str, Any]:
     if not (description.is_file() and archive.is_file()):
         return {"page": "", "problems": []}
     instance = Instance.from_dict(json.loads(description.read_text(encoding="utf-8")))
-    if not instance.environment.get(f"{VARIABLE}DOCUMENT_ROOT"):
+    if not instance.environment.get(f"{VARIABLE_PREFIX}DOCUMENT_ROOT"):
         return {"page": "", "problems": []}
     try:
         _unpack(instance, archive)
-        with server.running(_ports(instance, "mysql")), _caches(instance):
-            problem = _answer(instance)
+        with server.running(_ports(instance, "mysql")), _redis_servers(instance):
+            problem = _request_page(instance)
     except AgentError as error:
         problem = str(error)
     return {"page": instance.health_page, "problems": [problem] if problem else []}
@@ -78,7 +78,7 @@ def _unpack(instance: Instance, archive: Path) -> None:
 
 
 def _relationships(instance: Instance, scheme: str) -> list[Mapping[str, Any]]:
-    text = base64.b64decode(instance.environment.get(f"{VARIABLE}RELATIONSHIPS", "e30="))
+    text = base64.b64decode(instance.environment.get(f"{VARIABLE_PREFIX}RELATIONSHIPS", "e30="))
     return [item for items in json.loads(text).values() for item in items if item["scheme"] == scheme]
 
 
@@ -87,19 +87,19 @@ def _ports(instance: Instance, scheme: str) -> list[int]:
 
 
 @contextlib.contextmanager
-def _caches(instance: Instance) -> Iterator[None]:
+def _redis_servers(instance: Instance) -> Iterator[None]:
     """Run an empty Redis on each port that the application expects."""
     servers = {int(item["port"]): item["password"] for item in _relationships(instance, "redis")}
     with contextlib.ExitStack() as running:
         for port, password in servers.items():
             secret = ["--requirepass", password] if password else []
             command = ["redis-server", "--bind", "127.0.0.1", "--port", str(port), "--save", "", *secret]
-            running.enter_context(_started(command))
+            running.enter_context(_running(command))
         yield
 
 
 @contextlib.contextmanager
-def _started(command: list[str], environment: Mapping[str, str] | None = None) -> Iterator[None]:
+def _running(command: list[str], environment: Mapping[str, str] | None = None) -> Iterator[None]:
     process = subprocess.Popen(
         command, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
     )
@@ -110,21 +110,21 @@ def _started(command: list[str], environment: Mapping[str, str] | None = None) -
         process.wait()
 
 
-def _answer(instance: Instance) -> str:
+def _request_page(instance: Instance) -> str:
     """Request the health page. Return a description of the failure, or an empty string."""
-    directory = instance.environment[f"{VARIABLE}DOCUMENT_ROOT"]
+    directory = instance.environment[f"{VARIABLE_PREFIX}DOCUMENT_ROOT"]
     command = ["php", "-d", "variables_order=EGPCS", "-S", f"127.0.0.1:{PORT}", "-t", directory]
     request = urllib.request.Request(
         f"http://127.0.0.1:{PORT}{instance.health_page}", headers={"Host": instance.domain}
     )
-    with _started(command, {**os.environ, **instance.environment}):
+    with _running(command, {**os.environ, **instance.environment}):
         deadline = time.monotonic() + START_SECONDS
         while True:
             try:
                 with urllib.request.urlopen(request, timeout=PAGE_SECONDS):
                     return ""
             except urllib.error.HTTPError as error:
-                body = error.read(SAID_BYTES).decode(errors="replace").strip()
+                body = error.read(MAX_BODY_BYTES).decode(errors="replace").strip()
                 return f"{instance.health_page} returned {error.code}: {body}"
             except OSError as error:
                 if time.monotonic() > deadline:

@@ -6,12 +6,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from trivet.node.common.repair import Repair
-from trivet.node.common.symptom import DISTURBED_LOOKS, Symptom, View
+from trivet.node.common.symptom import TRANSIENT_CHECKS, Symptom, View
 from trivet.node.services.backup.facts import BackupFacts
-from trivet.node.services.backup.rules import SERVICE, troubles
+from trivet.node.services.backup.rules import SERVICE, backup_problems
 from trivet.node.specs.backup import ENABLED
 
-QUIET = ("none", "new")
+NO_ALERT_PROBLEMS = ("none", "new")
 """Problems that are normal in a new environment. They appear in `status` but raise no alert."""
 
 
@@ -19,14 +19,14 @@ def symptoms(view: View) -> Iterator[Symptom]:
     facts = view.own.of(BackupFacts)
     if not view.config.terms[ENABLED] or facts.error is not None:
         return
-    for issue in troubles(facts, view.own.host.clock):
-        if issue.problem not in QUIET:
+    for issue in backup_problems(facts, view.own.host.clock):
+        if issue.problem not in NO_ALERT_PROBLEMS:
             yield Symptom(
                 service=SERVICE,
                 subject="store",
                 problem=issue.problem,
                 reason=issue.reason,
-                looks=DISTURBED_LOOKS,
+                looks=TRANSIENT_CHECKS,
                 cluster_wide=True,
                 next_command=issue.command.format(environment=view.config.label),
             )

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-MEANINGS = (
+KNOWN_FAILURES = (
     ("the backup repository is full", ("no space left", "quota", "insufficient storage", "disk full", "storage full")),
     ("backup_password does not match the backup repository", ("wrong password",)),
     (
@@ -40,8 +40,8 @@ _TRACE = re.compile(r"^(\s|/|[\w./-]+\.[\w().*]+$)")
 
 _LOCK = re.compile(r"repository is already (locked .*?by PID \d+ on .*)")
 _SINCE = re.compile(r"lock was created at (\S+ \S+) \((.+?)(?:\.\d+)?s ago\)")
-GONE = (errno.ENOENT, errno.ENOTDIR, errno.ESTALE)
-GONE_WORDS = ("no such file or directory", "not a directory", "stale file handle", "stale nfs file handle")
+MISSING_ERRNOS = (errno.ENOENT, errno.ENOTDIR, errno.ESTALE)
+MISSING_PHRASES = ("no such file or directory", "not a directory", "stale file handle", "stale nfs file handle")
 """Errors for a file that was removed after its directory was listed. Such a file is not part of the backup."""
 
 
@@ -49,12 +49,12 @@ BUSY = "the store is locked"
 """The controller matches this text, so it must not change."""
 
 
-def explained(errors: str) -> str:
+def explain_failure(errors: str) -> str:
     """Return the cause of a restic failure, followed by the output line that shows it."""
-    if lock := lock_of(errors):
+    if lock := describe_lock(errors):
         return f"{BUSY}: {lock}"
     lines = [line.strip() for line in _plain(errors).splitlines() if line.strip() and not _TRACE.match(line)]
-    for meaning, phrases in MEANINGS:
+    for meaning, phrases in KNOWN_FAILURES:
         for line in reversed(lines):
             if any(phrase in line.lower() for phrase in phrases):
                 return f"{meaning}: {line[:400]}"
@@ -79,12 +79,12 @@ def _lines(errors: str, kind: str) -> Iterator[tuple[str, dict[str, Any] | None]
         yield line, parsed if isinstance(parsed, dict) and parsed.get("message_type") == kind else None
 
 
-def lock_refused(errors: str) -> bool:
+def cannot_create_lock(errors: str) -> bool:
     """Return whether creating a lock failed for lack of space or permission, rather than because of another lock."""
     return "unable to create lock" in errors and "already locked" not in errors
 
 
-def lock_of(errors: str) -> str:
+def describe_lock(errors: str) -> str:
     """Describe the lock that blocked a command; empty if it failed for another reason."""
     text = _plain(errors)
     held, since = _LOCK.search(text), _SINCE.search(text)
@@ -94,23 +94,23 @@ def lock_of(errors: str) -> str:
 
 
 @dataclass(frozen=True)
-class Unread:
+class UnreadableFile:
     path: str
     reason: str
 
 
-def unread_of(errors: str) -> tuple[Unread, ...] | None:
+def unreadable_files(errors: str) -> tuple[UnreadableFile, ...] | None:
     """Return the files that exist but were unreadable, according to restic's ``--json`` output.
 
     Returns None if the output names no file, which means that the failure had another cause.
     """
     parsed = [parsed for _, parsed in _lines(errors, "error") if parsed is not None]
     reasons = {str(item.get("item", "")): _reason(item.get("error") or {}) for item in parsed}
-    return tuple(Unread(path, reason) for path, reason in reasons.items() if reason) if parsed else None
+    return tuple(UnreadableFile(path, reason) for path, reason in reasons.items() if reason) if parsed else None
 
 
 def _reason(problem: dict[str, Any]) -> str:
     """Return why a file could not be read; empty if it no longer exists."""
     code = problem.get("Err")
     reason = str(problem.get("message") or (os.strerror(code) if isinstance(code, int) else "unknown error"))
-    return "" if code in GONE or any(phrase in reason.lower() for phrase in GONE_WORDS) else reason
+    return "" if code in MISSING_ERRNOS or any(phrase in reason.lower() for phrase in MISSING_PHRASES) else reason

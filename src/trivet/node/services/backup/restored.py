@@ -18,7 +18,7 @@ from typing import IO
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.services.backup.rows import TABLES, client, counted, lines
+from trivet.node.services.backup.rows import COUNT_QUERIES, client, lines, parse_counts
 
 PREPARE_SECONDS = 6 * 3600.0
 START_SECONDS = 600.0
@@ -26,11 +26,11 @@ STOP_SECONDS = 900.0
 MEMORY_MIB = 128
 ACCOUNT = "mysql"
 GALERA_FILES = ("galera.cache", "grastate.dat", "gvwstate.dat")
-_NOTHING_LOCAL = re.compile(rb"(ERROR: Binary logs never reached expected GTID state of 1\d{3}-\d+-\d+\s*)+")
+_LOCAL_DOMAIN_ERROR = re.compile(rb"(ERROR: Binary logs never reached expected GTID state of 1\d{3}-\d+-\d+\s*)+")
 """Harmless error, printed after all logs are read, about a node-local GTID domain (MyISAM, Aria and MEMORY rows)."""
 
 
-class Restored:
+class RestoredServer:
     """A MariaDB server with its data and socket in a private directory."""
 
     def __init__(self, folder: Path, memory_mib: int = MEMORY_MIB) -> None:
@@ -54,7 +54,7 @@ class Restored:
             check=False,
         )
         if result.returncode != 0:
-            raise AgentError(f"cannot unpack the database backup: {_complaint(result.stderr)}")
+            raise AgentError(f"cannot unpack the database backup: {_error_line(result.stderr)}")
 
     def prepare(self) -> None:
         """Make the data files consistent."""
@@ -65,7 +65,7 @@ class Restored:
         run_command(["chown", "--recursive", f"{ACCOUNT}:{ACCOUNT}", str(self.folder)], 600.0)
 
     @contextlib.contextmanager
-    def running(self, ports: Sequence[int] = ()) -> Iterator[Restored]:
+    def running(self, ports: Sequence[int] = ()) -> Iterator[RestoredServer]:
         """Run the server for the duration of the context.
 
         Args:
@@ -106,7 +106,7 @@ class Restored:
             if self._process.poll() is not None or time.monotonic() > deadline:
                 log_text = self._log.read_text(encoding="utf-8", errors="replace")
                 self.end()
-                raise AgentError(f"the restored database failed to start: {_complaint(log_text)}")
+                raise AgentError(f"the restored database failed to start: {_error_line(log_text)}")
             time.sleep(0.2)
 
     def end(self) -> None:
@@ -145,23 +145,23 @@ class Restored:
             replay_errors = writing.communicate()[1]
             read_errors = reading.communicate()[1]
         if writing.returncode != 0:
-            raise AgentError(f"cannot replay the binary log: {_complaint(replay_errors.decode(errors='replace'))}")
-        if reading.returncode != 0 and not _NOTHING_LOCAL.fullmatch(read_errors.strip()):
-            raise AgentError(f"cannot read the binary log: {_complaint(read_errors.decode(errors='replace'))}")
+            raise AgentError(f"cannot replay the binary log: {_error_line(replay_errors.decode(errors='replace'))}")
+        if reading.returncode != 0 and not _LOCAL_DOMAIN_ERROR.fullmatch(read_errors.strip()):
+            raise AgentError(f"cannot read the binary log: {_error_line(read_errors.decode(errors='replace'))}")
 
     def ask(self, statement: str) -> str:
         return run_command([*client(str(self.socket)), f"--execute={statement}"], 6 * 3600.0).stdout
 
     def rows(self) -> dict[str, int]:
         """Return the row counts by ``database.table``."""
-        return counted(line for statement in lines(self.ask(TABLES)) for line in lines(self.ask(statement)))
+        return parse_counts(line for statement in lines(self.ask(COUNT_QUERIES)) for line in lines(self.ask(statement)))
 
     def remove(self) -> None:
         self.end()
         shutil.rmtree(self.folder, ignore_errors=True)
 
 
-def _complaint(text: str) -> str:
+def _error_line(text: str) -> str:
     output_lines = [line.strip() for line in text.splitlines() if line.strip()]
     errors = [line for line in output_lines if "ERROR" in line or "error" in line]
     return (errors[:1] or output_lines[-1:] or ["no output"])[0][:500]

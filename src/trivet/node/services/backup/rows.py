@@ -8,16 +8,16 @@ from collections.abc import Iterator, Sequence
 from types import TracebackType
 
 from trivet.node.common.errors import AgentError
-from trivet.node.services.database.tables import WITH_ROWS
+from trivet.node.services.database.tables import TABLES_WITH_ROWS
 
-END = "trivet: end of answer"
+END_MARKER = "trivet: end of answer"
 SYSTEM = ("information_schema", "performance_schema", "mysql", "sys")
 LARGEST_PACKET_BYTES = 2**30
-TABLES = (
+COUNT_QUERIES = (
     "SELECT CONCAT('SELECT ', QUOTE(CONCAT(TABLE_SCHEMA, '.', TABLE_NAME)), ', COUNT(*) FROM `',"
     " REPLACE(TABLE_SCHEMA, '`', '``'), '`.`', REPLACE(TABLE_NAME, '`', '``'), '`')"
     " FROM information_schema.TABLES WHERE "
-    f"{WITH_ROWS} AND ENGINE = 'InnoDB' AND TABLE_SCHEMA NOT IN ({', '.join(map(repr, SYSTEM))}) ORDER BY 1"
+    f"{TABLES_WITH_ROWS} AND ENGINE = 'InnoDB' AND TABLE_SCHEMA NOT IN ({', '.join(map(repr, SYSTEM))}) ORDER BY 1"
 )
 """Generates a COUNT statement for each InnoDB table. Only InnoDB supports consistent snapshots."""
 POSITION = "SELECT @@global.gtid_binlog_pos"
@@ -39,18 +39,18 @@ def client(socket: str) -> list[str]:
     ]
 
 
-def lines(answer: str) -> list[str]:
+def lines(output: str) -> list[str]:
     """Split client output into rows. Not ``splitlines()``: a name may contain other line separators."""
-    return answer.removesuffix("\n").split("\n") if answer else []
+    return output.removesuffix("\n").split("\n") if output else []
 
 
-class Rows:
+class RowCounter:
     def __init__(self, socket: str) -> None:
         self._process = subprocess.Popen(
             client(socket), stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
         )
 
-    def __enter__(self) -> Rows:
+    def __enter__(self) -> RowCounter:
         self._ask("SELECT 1")
         return self
 
@@ -68,28 +68,28 @@ class Rows:
         return position if position == after else ""
 
     def count(self) -> dict[str, int]:
-        statements = self._ask(TABLES)
-        return counted(line for statement in statements for line in self._ask(statement))
+        statements = self._ask(COUNT_QUERIES)
+        return parse_counts(line for statement in statements for line in self._ask(statement))
 
     def _ask(self, statement: str) -> Sequence[str]:
         assert self._process.stdin is not None
         assert self._process.stdout is not None
         try:
-            self._process.stdin.write(f"{statement};\nSELECT '{END}';\n")
+            self._process.stdin.write(f"{statement};\nSELECT '{END_MARKER}';\n")
             self._process.stdin.flush()
         except BrokenPipeError:
-            self._refused()
+            self._raise_client_error()
         lines: list[str] = []
         for line in self._process.stdout:
-            if line.rstrip("\n") == END:
+            if line.rstrip("\n") == END_MARKER:
                 return lines
             lines.append(line.rstrip("\n"))
-        return self._refused()
+        return self._raise_client_error()
 
-    def _refused(self) -> Sequence[str]:
+    def _raise_client_error(self) -> Sequence[str]:
         _, errors = self._process.communicate()
         raise AgentError(f"mariadb: {errors.strip() or 'the connection was closed'}")
 
 
-def counted(lines: Iterator[str]) -> dict[str, int]:
+def parse_counts(lines: Iterator[str]) -> dict[str, int]:
     return {name: int(number) for name, _, number in (line.rpartition("\t") for line in lines)}

@@ -13,13 +13,13 @@ from trivet.node.services.cache.keys import ALL
 from trivet.node.services.cache.settings import Settings
 
 FASTLY = "fastly"
-KEYS_A_CALL = {FASTLY: 256, "cloudflare": 100}
-MOST_CALLS = 10
+KEYS_PER_CALL = {FASTLY: 256, "cloudflare": 100}
+MAX_CALLS = 10
 """If more calls would be needed, one call purges all pages. Cloudflare's free plan allows five per minute."""
-LONGEST_KEY = 1024
+MAX_KEY_LENGTH = 1024
 """Both APIs reject longer keys. Varnish does not let the CDN cache a page that has one."""
-PAUSE_SECONDS, LONGEST_PAUSE_SECONDS = 0.25, 30.0
-ANSWER_SECONDS = 10.0
+PAUSE_SECONDS, MAX_PAUSE_SECONDS = 0.25, 30.0
+TIMEOUT_SECONDS = 10.0
 
 logger = logging.getLogger(__name__)
 
@@ -34,29 +34,29 @@ class Cdn:
     def __init__(self, settings: Settings) -> None:
         self.failure = ""
         self._settings = settings
-        self._owed: set[str] = set()
+        self._pending: set[str] = set()
         self._waiting = asyncio.Event()
 
-    def owe(self, keys: Iterable[str]) -> None:
-        self._owed.update(key for key in keys if len(key) <= LONGEST_KEY)
-        if ALL in self._owed or len(self._owed) > MOST_CALLS * KEYS_A_CALL[self._settings.cdn]:
-            self._owed = {ALL}
+    def enqueue(self, keys: Iterable[str]) -> None:
+        self._pending.update(key for key in keys if len(key) <= MAX_KEY_LENGTH)
+        if ALL in self._pending or len(self._pending) > MAX_CALLS * KEYS_PER_CALL[self._settings.cdn]:
+            self._pending = {ALL}
         self._waiting.set()
 
     async def serve(self) -> None:
         """Send the queued keys forever, one call at a time."""
         pause = PAUSE_SECONDS
         while True:
-            while not self._owed:
+            while not self._pending:
                 self._waiting.clear()
                 await self._waiting.wait()
-            batch = list(islice(self._owed, KEYS_A_CALL[self._settings.cdn]))
-            self._owed.difference_update(batch)
+            batch = list(islice(self._pending, KEYS_PER_CALL[self._settings.cdn]))
+            self._pending.difference_update(batch)
             self.failure = await asyncio.to_thread(self._call, batch)
-            pause = min(2 * pause, LONGEST_PAUSE_SECONDS) if self.failure else PAUSE_SECONDS
+            pause = min(2 * pause, MAX_PAUSE_SECONDS) if self.failure else PAUSE_SECONDS
             if self.failure:
                 logger.warning("%s", self.failure)
-                self.owe(batch)
+                self.enqueue(batch)
             await asyncio.sleep(pause)
 
     def _call(self, keys: Sequence[str]) -> str:
@@ -73,7 +73,7 @@ class Cdn:
             path, body = f"/zones/{settings.cdn_id}/purge_cache", {"tags": keys}
             headers = {"Authorization": f"Bearer {settings.cdn_token}"}
         connect = http.client.HTTPSConnection if api.scheme == "https" else http.client.HTTPConnection
-        connection = connect(api.netloc, timeout=ANSWER_SECONDS)
+        connection = connect(api.netloc, timeout=TIMEOUT_SECONDS)
         try:
             headers |= {"Content-Type": "application/json", "Accept": "application/json"}
             connection.request("POST", api.path.rstrip("/") + path, json.dumps(body), headers)

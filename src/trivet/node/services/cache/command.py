@@ -26,7 +26,7 @@ from trivet.node.services.cache.warm import Page
 from trivet.node.specs.cache import PORT, PURGE_PORT
 
 PAGE_SECONDS = 60.0
-LOOK_SECONDS = 5.0
+CHECK_SECONDS = 5.0
 MIB = 1024 * 1024
 
 
@@ -54,7 +54,7 @@ def run_relay(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
 def run_status(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Return Varnish's counters since it started."""
     node, deadline = NodeConfig.from_mapping(config), time.monotonic() + args.wait
-    while error := (facts := collect(node, Deadline(LOOK_SECONDS))).error or facts.relay.error:
+    while error := (facts := collect(node, Deadline(CHECK_SECONDS))).error or facts.relay.error:
         if time.monotonic() >= deadline:
             raise AgentError(error)
         time.sleep(0.2)
@@ -79,7 +79,7 @@ def run_purge(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str,
     """Purge keys the way the application does. Return the nodes that confirmed the purge."""
     if invalid := [key for key in args.key if not keys.KEY.fullmatch(key)]:
         raise AgentError(f"{invalid[0]!r} is not a valid cache key")
-    response = _ask(("127.0.0.1", PURGE_PORT.default), "PURGE", "/", {"Host": "relay", "Keys": " ".join(args.key)})
+    response = _request(("127.0.0.1", PURGE_PORT.default), "PURGE", "/", {"Host": "relay", "Keys": " ".join(args.key)})
     if response.status != OK:
         raise AgentError(f"no relay accepted the purge: status {response.status}")
     return dict(json.loads(response.body))
@@ -90,7 +90,7 @@ def run_look(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
     url = urlsplit(args.url)
     page = Page(url.scheme, url.netloc, urlunsplit(("", "", url.path or "/", url.query, "")))
     headers = {**page.headers, **({} if args.fetch else {"X-Trivet-Peer": "any"})}
-    response_headers = _ask(
+    response_headers = _request(
         (NodeConfig.from_mapping(config).address, PORT.default), "GET", page.target, headers
     ).headers
     ttl = response_headers.get("x-trivet-left")
@@ -98,10 +98,10 @@ def run_look(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
         "rule": response_headers.get("x-trivet-rule", ""),
         "left_seconds": None if ttl is None else float(ttl),
         "made": float(response_headers.get("x-trivet-made", 0)),
-        "tags": keys.tags_in(response_headers.get("xkey", "")),
+        "tags": keys.application_tags(response_headers.get("xkey", "")),
     }
 
 
-def _ask(place: tuple[str, int], method: str, target: str, headers: Mapping[str, str]) -> Response:
-    with socket.create_connection(place, timeout=PAGE_SECONDS) as connection:
+def _request(address: tuple[str, int], method: str, target: str, headers: Mapping[str, str]) -> Response:
+    with socket.create_connection(address, timeout=PAGE_SECONDS) as connection:
         return exchange(connection, method, target, headers)

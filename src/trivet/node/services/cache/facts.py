@@ -32,9 +32,9 @@ class CacheFacts(ServiceFacts):
     """Why the last CDN purge failed."""
 
 
-def edges_away(said: Sequence[CacheFacts]) -> str:
+def describe_missing_edges(nodes: Sequence[CacheFacts]) -> str:
     """Return a message about the edges that follow no node, or an empty string."""
-    missing = {name for facts in said for name in facts.edges_away} - {name for facts in said for name in facts.edges}
+    missing = {name for facts in nodes for name in facts.edges_away} - {name for facts in nodes for name in facts.edges}
     return (
         f"edge {', '.join(sorted(missing))} is not polling any node: it is down or serving stale pages"
         if missing

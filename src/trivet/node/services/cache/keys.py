@@ -13,14 +13,14 @@ KEY = re.compile(r"[!-+\--~]{1,4096}")
 _ONE_TAG = re.compile(r"\(\(\^\|,\)([^,|()*+?\\^$\[{]*)\(,\|\$\)\)\|?|\(\^\|,\)([\w-]*)\(,\|\$\)\|?")
 
 
-def checked(text: str) -> str:
+def validate(text: str) -> str:
     """Validate and normalize a list of keys. A key that Varnish rejects would be retried forever."""
     if not all(map(KEY.fullmatch, text.split())):
         raise ValueError("a key must be at most 4096 printable ASCII characters, without a comma")
     return " ".join(text.split())
 
 
-def of_pattern(pattern: str) -> list[str]:
+def from_pattern(pattern: str) -> list[str]:
     """Convert Magento's ``X-Magento-Tags-Pattern`` to keys.
 
     A pattern that is not a list of tags purges every page, so that no stale page remains.
@@ -29,10 +29,10 @@ def of_pattern(pattern: str) -> list[str]:
     return [ALL] if _ONE_TAG.sub("", pattern) or not all(map(KEY.fullmatch, keys)) else keys
 
 
-def of_path(host: str, path: str) -> str:
+def path_key(host: str, path: str) -> str:
     """Return the key of all pages at a path, for any scheme, query string and customer group."""
     return f"{PATH}{host}{path}".replace(",", "%2C")
 
 
-def tags_in(keys: str) -> list[str]:
+def application_tags(keys: str) -> list[str]:
     return [key for key in keys.split() if key != ALL and not key.startswith(PATH)]

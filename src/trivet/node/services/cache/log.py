@@ -7,7 +7,7 @@ from collections import deque
 from itertools import islice
 from typing import NamedTuple
 
-LARGEST_BYTES = 2 * 1024 * 1024
+MAX_BYTES = 2 * 1024 * 1024
 ENTRY_BYTES = 64
 """Size counted for each entry in addition to its keys."""
 
@@ -25,16 +25,16 @@ class Purge(NamedTuple):
     hops: int = 0
 
 
-class Log:
+class PurgeLog:
     """Purges in order of arrival, numbered from 1. The oldest are evicted."""
 
-    def __init__(self, largest_bytes: int = LARGEST_BYTES) -> None:
+    def __init__(self, max_bytes: int = MAX_BYTES) -> None:
         self.last = 0
-        self._room = largest_bytes
+        self._free_bytes = max_bytes
         self._entries: deque[tuple[float, Purge]] = deque()
         self._names: set[str] = set()
 
-    def take(self, purge: Purge, now: float) -> bool:
+    def add(self, purge: Purge, now: float) -> bool:
         """Record a purge and return whether it is new.
 
         A purge received through a third node is not logged: two logs that had evicted it would exchange it forever.
@@ -45,11 +45,11 @@ class Log:
             self.last += 1
             self._entries.append((now, purge))
             self._names.add(purge.name)
-            self._room -= len(purge.keys) + ENTRY_BYTES
-        while self._room < 0:
+            self._free_bytes -= len(purge.keys) + ENTRY_BYTES
+        while self._free_bytes < 0:
             _, oldest = self._entries.popleft()
             self._names.remove(oldest.name)
-            self._room += len(oldest.keys) + ENTRY_BYTES
+            self._free_bytes += len(oldest.keys) + ENTRY_BYTES
         return True
 
     def after(self, number: int) -> list[Purge] | None:
@@ -58,5 +58,5 @@ class Log:
             return None
         return [purge for _, purge in islice(reversed(self._entries), self.last - number)]
 
-    def since(self, moment: float) -> list[Purge]:
-        return [purge for received_at, purge in self._entries if received_at > moment]
+    def since(self, timestamp: float) -> list[Purge]:
+        return [purge for received_at, purge in self._entries if received_at > timestamp]

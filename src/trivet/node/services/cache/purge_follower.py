@@ -34,11 +34,11 @@ class Peer:
     cut_off: bool = False
 
     @property
-    def question(self) -> dict[str, str]:
+    def request_headers(self) -> dict[str, str]:
         return {"Run": self.run, "Number": str(self.number)}
 
 
-class Following:
+class PurgeFollower:
     """One machine's position in every peer's purge log.
 
     Args:
@@ -51,7 +51,7 @@ class Following:
         self._seconds, self._is_node = seconds, is_node
         self._had_majority = False
 
-    def is_there(self, peer: Peer) -> bool:
+    def is_reachable(self, peer: Peer) -> bool:
         """Return whether a peer has responded recently."""
         return time.monotonic() < peer.heard + self._seconds
 
@@ -61,27 +61,27 @@ class Following:
         contact_times = sorted([*[now] * self._is_node, *(peer.heard for peer in self.peers)], reverse=True)
         return max(0.0, contact_times[len(contact_times) // 2] + self._seconds - now)
 
-    def read(self, peer: Peer, said: Mapping[str, Any], asked: float) -> tuple[list[Purge], bool]:
+    def read(self, peer: Peer, response: Mapping[str, Any], requested_at: float) -> tuple[list[Purge], bool]:
         """Process a peer's response. Return its purges, and whether some were missed, which requires a full purge.
 
         Raises:
             ValueError, KeyError, TypeError: The response is malformed. No state is changed.
         """
-        purges = [Purge(name, keys.checked(text), hops + 1) for name, text, hops in said["purges"] or ()]
-        run, number = said["run"], said["number"]
+        purges = [Purge(name, keys.validate(text), hops + 1) for name, text, hops in response["purges"] or ()]
+        run, number = response["run"], response["number"]
         if self._had_majority and not self.permit_seconds():
             for other in self.peers:
                 other.cut_off = True
         # Purges are not pushed to edges, so a relay's last purges may have been lost when it restarted.
         may_have_missed = peer.cut_off or (not self._is_node and bool(peer.run))
-        if lost := said["purges"] is None or (may_have_missed and run != peer.run):
+        if lost := response["purges"] is None or (may_have_missed and run != peer.run):
             logger.warning("missed purges that %s no longer has: purging all pages", peer.member.name)
-        peer.run, peer.number, peer.heard, peer.cut_off = run, number, asked, False
+        peer.run, peer.number, peer.heard, peer.cut_off = run, number, requested_at, False
         self._had_majority |= self.permit_seconds() > 0
         return purges, lost
 
     def state(self) -> dict[str, Any]:
         return {
             "current": self.permit_seconds() > 0,
-            "unheard": [peer.member.name for peer in self.peers if not self.is_there(peer)],
+            "unheard": [peer.member.name for peer in self.peers if not self.is_reachable(peer)],
         }

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.node.health.cluster import Cluster, Rules, listed
+from trivet.node.health.cluster import Cluster, Rules, join_names
 from trivet.node.health.facts import NodeFacts
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.cache.facts import CacheFacts
@@ -16,7 +16,7 @@ SERVICE = "cache"
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    node_findings = [item for node, facts in cluster.members() for item in _of_node(cluster, node, facts)]
+    node_findings = [item for node, facts in cluster.members() for item in _node_findings(cluster, node, facts)]
     yield from node_findings
     yield from server_findings(cluster, SERVICE, (BACKEND.name,), node_findings)
     if not all(facts.of(CacheFacts).release_purges for _, facts in cluster.members()):
@@ -24,15 +24,17 @@ def findings(cluster: Cluster) -> Iterator[Finding]:
         yield Finding(SERVICE, None, State.HEALTHY, reason, f"trivet redeploy {cluster.expectation.argument}")
 
 
-def _of_node(cluster: Cluster, node: str, facts: NodeFacts) -> Iterator[Finding]:
+def _node_findings(cluster: Cluster, node: str, facts: NodeFacts) -> Iterator[Finding]:
     cache = facts.of(CacheFacts)
     for unit, unit_facts in ((VARNISH_UNIT, cache), (RELAY_UNIT, cache.relay)):
-        if finding := cluster.silent(SERVICE, node, unit_facts, unit, facts.host.units.get(unit, "unknown")):
+        if finding := cluster.unresponsive_finding(
+            SERVICE, node, unit_facts, unit, facts.host.units.get(unit, "unknown")
+        ):
             yield finding
     if cache.cdn_failure:
         yield Finding(SERVICE, node, State.HEALTHY, cache.cdn_failure, cluster.logs(node, RELAY_UNIT))
     if not cache.current:
-        reason = f"not caching pages: cannot receive purges from {listed(cache.unheard)}"
+        reason = f"not caching pages: cannot receive purges from {join_names(cache.unheard)}"
         yield Finding(SERVICE, node, State.BROKEN, reason, cluster.logs(node, RELAY_UNIT))
 
 

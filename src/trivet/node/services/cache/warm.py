@@ -19,10 +19,10 @@ from trivet.node.services.cache import wire
 from trivet.node.specs.cache import PORT
 from trivet.node.specs.gateway import HTTP_PORT, HTTPS_PORT
 
-AGENT = "trivet-agent"
+USER_AGENT = "trivet-agent"
 PAGE_SECONDS = 60.0
-MOST_FAILURES = 5
-WANTED = 'VCL_Log ~ "^page:"'
+MAX_FAILURES = 5
+LOG_QUERY = 'VCL_Log ~ "^page:"'
 """The VCL logs such a line for each cached page served to a guest."""
 _LINE = re.compile(r"https? [!-~]+ /[!-~]{0,1700}")
 """A longer line may have been truncated."""
@@ -40,7 +40,7 @@ class Page(NamedTuple):
         """The headers that HAProxy would send for a guest."""
         return {
             "Host": self.host,
-            "User-Agent": AGENT,
+            "User-Agent": USER_AGENT,
             "Accept-Encoding": "gzip",
             "X-Forwarded-Proto": self.scheme,
             "X-Forwarded-Port": str((HTTPS_PORT if self.scheme == "https" else HTTP_PORT).default),
@@ -48,7 +48,7 @@ class Page(NamedTuple):
         }
 
 
-def most_wanted(log: str, count: int) -> list[Page]:
+def most_requested(log: str, count: int) -> list[Page]:
     """Return the most frequent pages in ``SCHEME HOST TARGET`` lines. Single requests are ignored as crawlers."""
     pages = Counter(line for line in log.split("\n") if _LINE.fullmatch(line))
     # varnishncsa uses C escapes.
@@ -58,9 +58,9 @@ def most_wanted(log: str, count: int) -> list[Page]:
 
 async def warm(address: str, count: int) -> None:
     """Request the pages one at a time, idling half of the time so that customers come first even on a slow shop."""
-    argv = ["varnishncsa", "-d", "-q", WANTED, "-F", "%{VCL_Log:page}x"]
+    argv = ["varnishncsa", "-d", "-q", LOG_QUERY, "-F", "%{VCL_Log:page}x"]
     try:
-        pages = most_wanted((await asyncio.to_thread(run_command, argv, 30.0)).stdout, count)
+        pages = most_requested((await asyncio.to_thread(run_command, argv, 30.0)).stdout, count)
     except (AgentError, ValueError) as error:
         logger.warning("cannot warm the cache: %s", error)
         return
@@ -68,9 +68,9 @@ async def warm(address: str, count: int) -> None:
     for page in pages:
         started = time.monotonic()
         try:
-            await wire.ask(address, PORT.default, "GET", page.headers, target=page.target, seconds=PAGE_SECONDS)
+            await wire.request(address, PORT.default, "GET", page.headers, target=page.target, seconds=PAGE_SECONDS)
         except wire.FAILURES as error:
-            if (failures := failures + 1) == MOST_FAILURES:
+            if (failures := failures + 1) == MAX_FAILURES:
                 logger.warning("stopped warming after %d failures; last error: %r", failures, error)
                 return
         await asyncio.sleep(time.monotonic() - started)

@@ -9,27 +9,33 @@ import json
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Any
 
-from trivet.node.health.http import LARGEST_ANSWER, OK, fields_of, message, parse
+from trivet.node.health.http import MAX_RESPONSE_BYTES, OK, format_request, parse, parse_headers
 
-LARGEST_REQUEST = 64 * 1024
-SECONDS = 2.0
+MAX_REQUEST_BYTES = 64 * 1024
+TIMEOUT_SECONDS = 2.0
 FAILURES = (OSError, EOFError, ValueError, KeyError, TypeError)
 """The errors that a request raises after a timeout or a malformed response."""
 
-Replies = Callable[[str, Mapping[str, str]], Awaitable[Mapping[str, Any]]]
+Handler = Callable[[str, Mapping[str, str]], Awaitable[Mapping[str, Any]]]
 """A request handler. It receives the method and the headers, with lower-case names."""
 
 
-async def ask(
-    address: str, port: int, method: str, headers: Mapping[str, str], *, target: str = "/", seconds: float = SECONDS
+async def request(
+    address: str,
+    port: int,
+    method: str,
+    headers: Mapping[str, str],
+    *,
+    target: str = "/",
+    seconds: float = TIMEOUT_SECONDS,
 ) -> bytes:
     """Send a request and return the body of a 200 response. Raises one of :data:`FAILURES` otherwise."""
     async with asyncio.timeout(seconds):
         reader, writer = await asyncio.open_connection(address, port)
         with contextlib.closing(writer):
-            writer.write(message(method, target, {"Host": address, **headers}))
+            writer.write(format_request(method, target, {"Host": address, **headers}))
             received = bytearray()
-            while len(received) <= 2 * LARGEST_ANSWER and (chunk := await reader.read(LARGEST_ANSWER)):
+            while len(received) <= 2 * MAX_RESPONSE_BYTES and (chunk := await reader.read(MAX_RESPONSE_BYTES)):
                 received += chunk
     response = parse(bytes(received))
     if response.status != OK:
@@ -37,14 +43,14 @@ async def ask(
     return response.body
 
 
-async def listen(address: str, port: int, replies: Replies) -> asyncio.Server:
+async def listen(address: str, port: int, handler: Handler) -> asyncio.Server:
     """Start a server that responds with JSON, and with status 400 to malformed requests."""
 
     async def handle_connection(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with contextlib.closing(writer), contextlib.suppress(OSError, EOFError):
             try:
-                head = await asyncio.wait_for(reader.readuntil(b"\r\n\r\n"), 5 * SECONDS)
-                status, payload = "200 OK", await replies(head.partition(b" ")[0].decode(), fields_of(head))
+                head = await asyncio.wait_for(reader.readuntil(b"\r\n\r\n"), 5 * TIMEOUT_SECONDS)
+                status, payload = "200 OK", await handler(head.partition(b" ")[0].decode(), parse_headers(head))
             except (asyncio.LimitOverrunError, ValueError, KeyError) as error:
                 status, payload = "400 Bad Request", {"error": repr(error)}
             body = json.dumps(payload)
@@ -52,4 +58,4 @@ async def listen(address: str, port: int, replies: Replies) -> asyncio.Server:
                 f"HTTP/1.1 {status}\r\nConnection: close\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()
             )
 
-    return await asyncio.start_server(handle_connection, address, port, limit=LARGEST_REQUEST)
+    return await asyncio.start_server(handle_connection, address, port, limit=MAX_REQUEST_BYTES)

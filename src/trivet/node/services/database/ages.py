@@ -15,9 +15,9 @@ from trivet.node.specs import database as contract
 CLIENTS_FILE = contract.CLIENTS_FILE.default
 
 
-def ages(clients: Sequence[Client]) -> list[float]:
+def connection_ages(clients: Sequence[Client]) -> list[float]:
     """Return a lower bound for each client's age in seconds, and forget the connections that are not listed."""
-    now, previous = time.monotonic(), _remembered()
+    now, previous = time.monotonic(), _load_first_seen()
     # Connection IDs are reused after a server restart, so the key includes the client's address and port.
     keys = [f"{client.number} {client.host}" for client in clients]
     first_seen = {
@@ -29,7 +29,7 @@ def ages(clients: Sequence[Client]) -> list[float]:
     return [now - first_seen[key] for key in keys]
 
 
-def _remembered() -> dict[str, float]:
+def _load_first_seen() -> dict[str, float]:
     try:
         return {key: float(timestamp) for key, timestamp in json.loads(CLIENTS_FILE.read_bytes()).items()}
     except (OSError, ValueError, TypeError, AttributeError):

@@ -10,9 +10,9 @@ from pathlib import Path
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import MARIADB_DIRECTORY, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning, unit_state
-from trivet.node.services.database.clients import QUESTION, comes_by_proxy, read
-from trivet.node.services.database.facts import HUGE_ROWS, LONG_SECONDS, UNLIMITED_BYTES, Client, DatabaseFacts
-from trivet.node.services.database.server import ask
+from trivet.node.services.database.clients import CLIENTS_QUERY, is_proxied, parse_clients
+from trivet.node.services.database.facts import HUGE_ROWS, LONG_RUNNING_SECONDS, UNLIMITED_BYTES, Client, DatabaseFacts
+from trivet.node.services.database.server import run_sql
 
 UNIT = "mariadb.service"
 _STATUS = (
@@ -38,19 +38,19 @@ _QUERY = (
 def collect(config: NodeConfig, deadline: Deadline) -> DatabaseFacts:
     del config
     unit = unit_state(UNIT, deadline)
-    transfer = state_transfer()
-    saved = saved_state(MARIADB_DIRECTORY / "grastate.dat")
+    transfer = running_state_transfer()
+    saved = read_grastate(MARIADB_DIRECTORY / "grastate.dat")
     try:
-        values = parse_values(ask(_QUERY, deadline))
+        values = parse_values(run_sql(_QUERY, deadline))
     except NoAnswer as error:
-        return facts_of({}, saved, unit, transfer, error=str(error), down=isinstance(error, NotRunning))
-    return facts_of(values, saved, unit, transfer, _clients(deadline))
+        return build_facts({}, saved, unit, transfer, error=str(error), down=isinstance(error, NotRunning))
+    return build_facts(values, saved, unit, transfer, _list_clients(deadline))
 
 
-def _clients(deadline: Deadline) -> tuple[Client, ...]:
+def _list_clients(deadline: Deadline) -> tuple[Client, ...]:
     """List the clients. Failures are ignored: a server that has just reported its status is not hung."""
     with contextlib.suppress(NoAnswer):
-        return read(ask(QUESTION, deadline).splitlines())
+        return parse_clients(run_sql(CLIENTS_QUERY, deadline).splitlines())
     return ()
 
 
@@ -60,7 +60,7 @@ def parse_values(text: str) -> dict[str, str]:
     return {name.lower(): value for name, _, value in pairs}
 
 
-def facts_of(
+def build_facts(
     values: Mapping[str, str],
     saved: Mapping[str, str],
     unit: str,
@@ -75,43 +75,43 @@ def facts_of(
         error=error,
         down=down,
         unit=unit,
-        wsrep=_on(values.get("wsrep_on")),
+        wsrep=_is_on(values.get("wsrep_on")),
         cluster_status=values.get("wsrep_cluster_status", ""),
         state=values.get("wsrep_local_state_comment", ""),
-        ready=_on(values.get("wsrep_ready")),
-        connected=_on(values.get("wsrep_connected")),
-        size=_number(values, "wsrep_cluster_size", 0),
+        ready=_is_on(values.get("wsrep_ready")),
+        connected=_is_on(values.get("wsrep_connected")),
+        size=_get_int(values, "wsrep_cluster_size", 0),
         cluster_uuid=values.get("wsrep_cluster_state_uuid", ""),
-        flow_control=_on(values.get("wsrep_flow_control_active")),
-        receive_queue=_number(values, "wsrep_local_recv_queue", 0),
-        threads_running=_number(values, "threads_running", 0),
-        threads_connected=_number(values, "threads_connected", 0),
-        last_committed=_number(values, "wsrep_last_committed", -1),
-        auto_increment_step=_number(values, "auto_increment_increment", 0),
-        auto_increment_offset=_number(values, "auto_increment_offset", 0),
+        flow_control=_is_on(values.get("wsrep_flow_control_active")),
+        receive_queue=_get_int(values, "wsrep_local_recv_queue", 0),
+        threads_running=_get_int(values, "threads_running", 0),
+        threads_connected=_get_int(values, "threads_connected", 0),
+        last_committed=_get_int(values, "wsrep_last_committed", -1),
+        auto_increment_step=_get_int(values, "auto_increment_increment", 0),
+        auto_increment_offset=_get_int(values, "auto_increment_offset", 0),
         version=values.get("version", ""),
         transfer=transfer,
         saved_uuid=saved.get("uuid", ""),
-        saved_seqno=_number(saved, "seqno", -1),
-        safe_to_bootstrap=_number(saved, "safe_to_bootstrap", 0) == 1,
-        transaction_limit_bytes=_number(values, "wsrep_max_ws_size", UNLIMITED_BYTES),
-        lasting=tuple(item for item in clients if item.kept_seconds >= LONG_SECONDS and comes_by_proxy(item)),
+        saved_seqno=_get_int(saved, "seqno", -1),
+        safe_to_bootstrap=_get_int(saved, "safe_to_bootstrap", 0) == 1,
+        transaction_limit_bytes=_get_int(values, "wsrep_max_ws_size", UNLIMITED_BYTES),
+        lasting=tuple(item for item in clients if item.kept_seconds >= LONG_RUNNING_SECONDS and is_proxied(item)),
         huge=tuple(item for item in clients if item.rows >= HUGE_ROWS),
     )
 
 
-def _on(value: str | None) -> bool:
+def _is_on(value: str | None) -> bool:
     return (value or "").upper() in ("ON", "TRUE", "1", "YES")
 
 
-def _number(values: Mapping[str, str], name: str, default: int) -> int:
+def _get_int(values: Mapping[str, str], name: str, default: int) -> int:
     try:
         return int(values[name])
     except (KeyError, ValueError):
         return default
 
 
-def saved_state(path: Path) -> dict[str, str]:
+def read_grastate(path: Path) -> dict[str, str]:
     """Parse ``grastate.dat``; return an empty dict if it cannot be read."""
     try:
         text = path.read_text(encoding="utf-8", errors="replace")
@@ -121,12 +121,12 @@ def saved_state(path: Path) -> dict[str, str]:
     return {name.strip(): value.strip() for name, value in pairs}
 
 
-def state_transfer(processes: Path = Path("/proc")) -> str | None:
+def running_state_transfer(proc_dir: Path = Path("/proc")) -> str | None:
     """Return the name of the state transfer script running on this node, or None.
 
     The marker file ``sst_in_progress`` is not used, because a killed transfer leaves it behind.
     """
-    for entry in processes.iterdir():
+    for entry in proc_dir.iterdir():
         if not entry.name.isdigit():
             continue
         try:

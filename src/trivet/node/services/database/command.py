@@ -26,16 +26,16 @@ from trivet.node.health.config import MARIADB_DIRECTORY, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.database import clients
 from trivet.node.services.database import collect as database
-from trivet.node.services.database.election import MemberReport, elect, formation, known
+from trivet.node.services.database.election import MemberReport, elect, is_known_uuid, start_mode
 from trivet.node.services.database.facts import DatabaseFacts
 from trivet.node.specs import database as contract
 
-SECONDS = 5.0
+TIMEOUT_SECONDS = 5.0
 REPORT_ATTEMPTS = 5
 """On a busy node systemd may not respond in time, for example while it reloads its units."""
 STOP_SECONDS = 900.0
 """Matches the unit's own stop timeout."""
-WAITING_SECONDS = 10.0
+KILL_GRACE_SECONDS = 10.0
 """Grace period before a server that is still waiting for its cluster is killed."""
 RECOVER_SECONDS = 600.0
 """Long, because InnoDB applies its redo log first."""
@@ -90,7 +90,7 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 
 
 def run_status(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    return asdict(database.collect(NodeConfig.from_mapping(config), Deadline(SECONDS)))
+    return asdict(database.collect(NodeConfig.from_mapping(config), Deadline(TIMEOUT_SECONDS)))
 
 
 def run_applied(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
@@ -98,7 +98,7 @@ def run_applied(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
     node = NodeConfig.from_mapping(config)
     deadline = time.monotonic() + args.wait
     while True:
-        committed = database.collect(node, Deadline(SECONDS)).last_committed
+        committed = database.collect(node, Deadline(TIMEOUT_SECONDS)).last_committed
         if (committed or 0) >= args.seqno or time.monotonic() >= deadline:
             return {"last_committed": committed, "applied": (committed or 0) >= args.seqno}
         time.sleep(POLL_SECONDS)
@@ -108,7 +108,9 @@ def run_clients(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
     """List the connections that stay open, and those never seen idle outside a transaction."""
     node = NodeConfig.from_mapping(config)
     try:
-        return client_loops.answer(client_loops.watch(lambda: clients.look(node), args.watch, WATCH_POLL_SECONDS))
+        return client_loops.summarize_connections(
+            client_loops.watch(lambda: clients.list_connections(node), args.watch, WATCH_POLL_SECONDS)
+        )
     except NoAnswer as error:
         raise AgentError(str(error)) from error
 
@@ -117,7 +119,9 @@ def run_close(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
     """Close each connection up to the given ID as soon as it is idle outside a transaction."""
     node = NodeConfig.from_mapping(config)
     try:
-        return client_loops.close(lambda: clients.look(node), clients.end, args.up_to, args.wait, CLOSE_POLL_SECONDS)
+        return client_loops.close(
+            lambda: clients.list_connections(node), clients.close_connections, args.up_to, args.wait, CLOSE_POLL_SECONDS
+        )
     except NoAnswer as error:
         raise AgentError(str(error)) from error
 
@@ -127,7 +131,7 @@ def run_report(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
     node = NodeConfig.from_mapping(config)
     for _ in range(REPORT_ATTEMPTS):
         try:
-            return report(node).to_dict()
+            return collect_report(node).to_dict()
         except NoAnswer as error:
             reason = str(error)
     raise AgentError(f"cannot read the state of MariaDB: {reason}")
@@ -148,19 +152,19 @@ def run_elect(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
         reports = {name: MemberReport.from_dict(item) for name, item in args.reports.items()}
     except (AttributeError, TypeError, ValueError) as error:
         raise AgentError(f"invalid member report: {error}") from error
-    return {**asdict(elect(members, reports)), "formation": formation(members, reports)}
+    return {**asdict(elect(members, reports)), "formation": start_mode(members, reports)}
 
 
-def report(config: NodeConfig) -> MemberReport:
+def collect_report(config: NodeConfig) -> MemberReport:
     """Collect this member's election report. Read-only."""
-    return report_of(config.name, database.collect(config, Deadline(SECONDS)))
+    return build_report(config.name, database.collect(config, Deadline(TIMEOUT_SECONDS)))
 
 
-def report_of(node: str, facts: DatabaseFacts) -> MemberReport:
+def build_report(node: str, facts: DatabaseFacts) -> MemberReport:
     state = MemberReport(
         node=node,
         unit=facts.unit,
-        process=server_runs(),
+        process=is_server_running(),
         answers=facts.error is None,
         component=facts.cluster_status if facts.wsrep else "",
         synced=facts.cluster_status == "Primary" and facts.ready and facts.state in ("Synced", "Donor/Desynced"),
@@ -168,25 +172,25 @@ def report_of(node: str, facts: DatabaseFacts) -> MemberReport:
         transfer=facts.transfer,
         safe_to_bootstrap=facts.safe_to_bootstrap,
         view_saved=_has_content(MARIADB_DIRECTORY / "gvwstate.dat"),
-        databases=databases(MARIADB_DIRECTORY),
+        databases=list_databases(MARIADB_DIRECTORY),
     )
     return _with_position(state, facts)
 
 
-def _with_position(said: MemberReport, facts: DatabaseFacts) -> MemberReport:
+def _with_position(member_report: MemberReport, facts: DatabaseFacts) -> MemberReport:
     """Add the on-disk position to the report. It is only meaningful while the server is stopped."""
-    saved = facts.saved_uuid if known(facts.saved_uuid) else ""
+    saved = facts.saved_uuid if is_known_uuid(facts.saved_uuid) else ""
     if saved and facts.saved_seqno >= 0:
-        return replace(said, uuid=saved, seqno=facts.saved_seqno, source="saved")
-    recovered = recovered_position() if said.down else None
+        return replace(member_report, uuid=saved, seqno=facts.saved_seqno, source="saved")
+    recovered = recovered_position() if member_report.down else None
     if recovered is None:
-        return replace(said, uuid=saved)
+        return replace(member_report, uuid=saved)
     uuid, seqno = recovered
     if saved and saved != uuid:
-        return replace(said, uuid=saved, unreadable=f"grastate.dat has UUID {saved}, but InnoDB has {uuid}")
-    if not known(uuid) or seqno < 0:
-        return replace(said, uuid=saved, unreadable=f"InnoDB has no position ({uuid}:{seqno})")
-    return replace(said, uuid=uuid, seqno=seqno, source="recovered")
+        return replace(member_report, uuid=saved, unreadable=f"grastate.dat has UUID {saved}, but InnoDB has {uuid}")
+    if not is_known_uuid(uuid) or seqno < 0:
+        return replace(member_report, uuid=saved, unreadable=f"InnoDB has no position ({uuid}:{seqno})")
+    return replace(member_report, uuid=uuid, seqno=seqno, source="recovered")
 
 
 def settle(config: NodeConfig) -> MemberReport:
@@ -195,7 +199,7 @@ def settle(config: NodeConfig) -> MemberReport:
     Raises:
         AgentError: stopping the server is unsafe or failed, or InnoDB reported no position.
     """
-    state = report(config)
+    state = collect_report(config)
     if state.primary:
         raise AgentError(f"refusing to stop MariaDB on {config.name}: it is in a primary component")
     if state.transfer is not None:
@@ -203,17 +207,17 @@ def settle(config: NodeConfig) -> MemberReport:
     if not state.down:
         if state.unit == "active" and not state.answers:
             raise AgentError(f"{config.name}: MariaDB is running but not responding, so its cluster state is unknown")
-        stop(config, waits=not state.answers)
-        state = report(config)
+        stop_server(config, may_kill=not state.answers)
+        state = collect_report(config)
         if not state.down:
             raise AgentError(f"{config.name}: MariaDB is still running after systemctl stop ({state.unit})")
     if state.position is None and state.unreadable is None:
-        recover()
-        state = report(config)
+        recover_position()
+        state = collect_report(config)
     return state
 
 
-def stop(config: NodeConfig, *, waits: bool) -> None:
+def stop_server(config: NodeConfig, *, may_kill: bool) -> None:
     """Stop the server, and kill it if it is stuck waiting for its cluster.
 
     MariaDB 10.11 waits forever for the members of its saved view and ignores SIGTERM until they appear. Killing it is
@@ -222,26 +226,26 @@ def stop(config: NodeConfig, *, waits: bool) -> None:
     Args:
         may_kill: the server is not answering queries. One that is may need a long time to flush, and is never killed.
     """
-    run_command(["systemctl", "stop", "--no-block", database.UNIT], SECONDS)
+    run_command(["systemctl", "stop", "--no-block", database.UNIT], TIMEOUT_SECONDS)
     started = time.monotonic()
-    while server_runs() and time.monotonic() - started < STOP_SECONDS:
-        if waits and time.monotonic() - started > WAITING_SECONDS and still_waits(config):
-            run_command(["systemctl", "kill", "--signal=KILL", database.UNIT], SECONDS)
-            waits = False
+    while is_server_running() and time.monotonic() - started < STOP_SECONDS:
+        if may_kill and time.monotonic() - started > KILL_GRACE_SECONDS and is_waiting_for_cluster(config):
+            run_command(["systemctl", "kill", "--signal=KILL", database.UNIT], TIMEOUT_SECONDS)
+            may_kill = False
         time.sleep(STOP_POLL_SECONDS)
     # Wait for the unit's cleanup. This returns immediately if no job is left.
     run_command(["systemctl", "stop", database.UNIT], STOP_SECONDS)
 
 
-def still_waits(config: NodeConfig) -> bool:
+def is_waiting_for_cluster(config: NodeConfig) -> bool:
     """Return whether the server listens for its cluster but has not joined one. A stopping server does not listen."""
-    if not listens(config.address):
+    if not is_listening(config.address):
         return False
-    state = report(config)
+    state = collect_report(config)
     return state.transfer is None and not state.answers
 
 
-def recover() -> None:
+def recover_position() -> None:
     """Read the position of the last transaction from InnoDB and save it to POSITION_FILE."""
     argv = ["mariadbd", "--user=mysql", "--wsrep-recover", "--disable-log-error"]
     result = run_command(argv, RECOVER_SECONDS)
@@ -282,14 +286,14 @@ def bootstrap(config: NodeConfig, position: str) -> MemberReport:
     Raises:
         AgentError: the position has changed, MariaDB is running on any member, or it fails to start.
     """
-    state = report(config)
+    state = collect_report(config)
     if not state.down:
         raise AgentError(f"{config.name}: MariaDB is running; run `trivet-agent database settle` first")
     if state.position != position:
         raise AgentError(
             f"{config.name} is at {state.position or state.unreadable or 'an unknown position'}, not at {position}"
         )
-    running = [member.name for member in config.members if member.name != config.name and listens(member.address)]
+    running = [member.name for member in config.members if member.name != config.name and is_listening(member.address)]
     if running:
         raise AgentError(f"MariaDB is running on {', '.join(running)}; run `trivet-agent database settle` there first")
     allow_bootstrap(MARIADB_DIRECTORY / "grastate.dat", state)
@@ -299,11 +303,11 @@ def bootstrap(config: NodeConfig, position: str) -> MemberReport:
         # galera_new_cluster clears the flag unless it is interrupted. A stale flag would make the next start bootstrap.
         for path in _NEW_CLUSTER_FILES:
             path.unlink(missing_ok=True)
-        run_command(["systemctl", "unset-environment", _NEW_CLUSTER], SECONDS)
-    return report(config)
+        run_command(["systemctl", "unset-environment", _NEW_CLUSTER], TIMEOUT_SECONDS)
+    return collect_report(config)
 
 
-def listens(address: str) -> bool:
+def is_listening(address: str) -> bool:
     """Return whether the Galera port is open, which means the server is in a cluster or waiting for one."""
     try:
         with socket.create_connection((address, REPLICATION_PORT), CONNECT_SECONDS):
@@ -312,7 +316,7 @@ def listens(address: str) -> bool:
         return False
 
 
-def allow_bootstrap(path: Path, said: MemberReport) -> None:
+def allow_bootstrap(path: Path, member_report: MemberReport) -> None:
     """Set ``safe_to_bootstrap``, so that Galera accepts the elected member even if it was not the last to leave."""
     try:
         text = path.read_text(encoding="utf-8", errors="replace")
@@ -320,18 +324,18 @@ def allow_bootstrap(path: Path, said: MemberReport) -> None:
     except FileNotFoundError:
         text, owner = "", path.parent.stat()
     flag = "safe_to_bootstrap: 1"
-    if re.search(rf"^uuid:\s*{re.escape(said.uuid)}$", text, re.MULTILINE):
+    if re.search(rf"^uuid:\s*{re.escape(member_report.uuid)}$", text, re.MULTILINE):
         changed, count = re.subn(r"^safe_to_bootstrap:.*$", flag, text, flags=re.MULTILINE)
         text = changed if count else f"{text.rstrip()}\n{flag}\n"
     else:
         # The file is corrupt or missing. The unit recovers the seqno from InnoDB before every start.
-        text = f"# GALERA saved state\nversion: 2.1\nuuid:    {said.uuid}\nseqno:   -1\n{flag}\n"
+        text = f"# GALERA saved state\nversion: 2.1\nuuid:    {member_report.uuid}\nseqno:   -1\n{flag}\n"
     replace_file(path, text, 0o660, owner=(owner.st_uid, owner.st_gid))
 
 
-def server_runs(processes: Path = Path("/proc")) -> bool:
+def is_server_running(proc_dir: Path = Path("/proc")) -> bool:
     """Return whether a server process exists, inside the systemd unit or not."""
-    for entry in processes.iterdir():
+    for entry in proc_dir.iterdir():
         if entry.name.isdigit():
             with contextlib.suppress(OSError):
                 if (entry / "comm").read_text(encoding="ascii", errors="replace").strip() in ("mariadbd", "mysqld"):
@@ -339,7 +343,7 @@ def server_runs(processes: Path = Path("/proc")) -> bool:
     return False
 
 
-def databases(directory: Path) -> tuple[str, ...]:
+def list_databases(directory: Path) -> tuple[str, ...]:
     """List the non-system databases in a data directory."""
     try:
         names = {entry.name for entry in os.scandir(directory) if entry.is_dir()}

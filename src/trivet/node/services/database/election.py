@@ -19,9 +19,9 @@ from typing import Any
 from trivet.node.health.config import Member
 from trivet.node.health.decode import decode
 
-OLDEST_SECONDS = 30.0
+MAX_REPORT_AGE_SECONDS = 30.0
 """Older reports are rejected, because the member may have been started since."""
-DOWN = ("inactive", "failed", "masked")
+STOPPED_STATES = ("inactive", "failed", "masked")
 """Unit states in which the server is not running and systemd will not restart it."""
 _UUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 _NO_UUID = "00000000-0000-0000-0000-000000000000"
@@ -70,16 +70,16 @@ class MemberReport:
     @property
     def down(self) -> bool:
         """Whether the server is stopped and not about to start, so that its position cannot change."""
-        return self.unit in DOWN and not self.process and not self.answers
+        return self.unit in STOPPED_STATES and not self.process and not self.answers
 
     @property
     def position(self) -> str | None:
         """``UUID:SEQNO`` in Galera's format, or None if unknown."""
-        return f"{self.uuid}:{self.seqno}" if known(self.uuid) and self.seqno >= 0 else None
+        return f"{self.uuid}:{self.seqno}" if is_known_uuid(self.uuid) and self.seqno >= 0 else None
 
     @property
     def has_data(self) -> bool:
-        return bool(known(self.uuid) or self.view_saved or self.databases)
+        return bool(is_known_uuid(self.uuid) or self.view_saved or self.databases)
 
     def to_dict(self) -> dict[str, Any]:
         return {**asdict(self), "primary": self.primary, "down": self.down, "position": self.position}
@@ -92,7 +92,7 @@ class MemberReport:
         return report
 
 
-def known(uuid: str) -> bool:
+def is_known_uuid(uuid: str) -> bool:
     """Return whether the text is a cluster UUID. Galera writes all zeros when there is none."""
     return uuid != _NO_UUID and _UUID.fullmatch(uuid) is not None
 
@@ -132,81 +132,85 @@ def elect(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> Ele
 
     ``reports`` is keyed by node name and omits the members that did not respond.
     """
-    table = evidence(members, reports)
+    table = format_evidence(members, reports)
     received = {member.name: reports[member.name] for member in members if member.name in reports}
     if primaries := sorted(name for name, report in received.items() if report.primary):
-        return Election(Outcome.JOIN, f"{_listed(primaries)} is in a primary component", evidence=table)
-    if reason := _incomplete(members, received):
-        return Election(Outcome.REFUSED, reason, evidence=table, next_command=_by_hand(members, received))
-    if reason := _unsettled(received):
+        return Election(Outcome.JOIN, f"{_join_names(primaries)} is in a primary component", evidence=table)
+    if reason := _incomplete_reason(members, received):
+        return Election(Outcome.REFUSED, reason, evidence=table, next_command=_manual_command(members, received))
+    if reason := _unsettled_reason(received):
         return Election(Outcome.UNSETTLED, reason, evidence=table)
-    if reason := _contradiction(received):
-        return Election(Outcome.REFUSED, reason, evidence=table, next_command=_by_hand(members, received))
-    winner = _furthest(members, received)
+    if reason := _inconsistency_reason(received):
+        return Election(Outcome.REFUSED, reason, evidence=table, next_command=_manual_command(members, received))
+    winner = _most_advanced(members, received)
     position = received[winner].position
     others = "no other member is ahead" if len(received) > 1 else "it is the only member"
     return Election(Outcome.ELECTED, f"{winner} is at {position}, and {others}", winner, position, table)
 
 
-def _incomplete(members: Sequence[Member], heard: Mapping[str, MemberReport]) -> str | None:
+def _incomplete_reason(members: Sequence[Member], received: Mapping[str, MemberReport]) -> str | None:
     if not members:
         return "the cluster has no members"
-    if missing := sorted(member.name for member in members if member.name not in heard):
-        return f"no report from {_listed(missing)}, which may have the newest data"
-    if mismatched := sorted(name for name, report in heard.items() if report.node != name):
-        return f"{_listed(mismatched)} identifies itself as {_listed(heard[name].node for name in mismatched)}"
-    if stale := sorted(name for name, report in heard.items() if not 0 <= report.age_seconds <= OLDEST_SECONDS):
-        return f"the report from {_listed(stale)} is older than {OLDEST_SECONDS:.0f} s"
+    if missing := sorted(member.name for member in members if member.name not in received):
+        return f"no report from {_join_names(missing)}, which may have the newest data"
+    if mismatched := sorted(name for name, report in received.items() if report.node != name):
+        return (
+            f"{_join_names(mismatched)} identifies itself as {_join_names(received[name].node for name in mismatched)}"
+        )
+    if stale := sorted(
+        name for name, report in received.items() if not 0 <= report.age_seconds <= MAX_REPORT_AGE_SECONDS
+    ):
+        return f"the report from {_join_names(stale)} is older than {MAX_REPORT_AGE_SECONDS:.0f} s"
     return None
 
 
-def _unsettled(heard: Mapping[str, MemberReport]) -> str | None:
+def _unsettled_reason(received: Mapping[str, MemberReport]) -> str | None:
     """Return why the positions are not final yet, or None."""
-    for name, report in heard.items():
+    for name, report in received.items():
         if report.transfer is not None:
             return f"a state transfer is running on {name} ({report.transfer})"
-    if running := sorted(name for name, report in heard.items() if not report.down):
-        return f"MariaDB is running on {_listed(running)} outside a primary component, so its position may change"
+    if running := sorted(name for name, report in received.items() if not report.down):
+        return f"MariaDB is running on {_join_names(running)} outside a primary component, so its position may change"
     if unrecovered := sorted(
-        name for name, report in heard.items() if report.unreadable is None and report.position is None
+        name for name, report in received.items() if report.unreadable is None and report.position is None
     ):
-        return f"the position of {_listed(unrecovered)} has not been recovered yet"
+        return f"the position of {_join_names(unrecovered)} has not been recovered yet"
     return None
 
 
-def _contradiction(heard: Mapping[str, MemberReport]) -> str | None:
+def _inconsistency_reason(received: Mapping[str, MemberReport]) -> str | None:
     """Return why the final positions are inconsistent, or None."""
-    unreadable = {name: report for name, report in heard.items() if report.position is None or report.unreadable}
+    unreadable = {name: report for name, report in received.items() if report.position is None or report.unreadable}
     if unreadable:
         details = "; ".join(f"{name}: {report.unreadable}" for name, report in sorted(unreadable.items()))
         return f"cannot read the position of every member ({details})"
-    if len({report.uuid for report in heard.values()}) > 1:
+    if len({report.uuid for report in received.values()}) > 1:
         return "the members have different cluster histories (their UUIDs differ)"
-    left_last = sorted(name for name, report in heard.items() if report.safe_to_bootstrap)
+    left_last = sorted(name for name, report in received.items() if report.safe_to_bootstrap)
     if len(left_last) > 1:
-        return f"{_listed(left_last)} are all marked as the last to leave; there may have been two clusters"
-    if left_last and any(report.seqno > heard[left_last[0]].seqno for report in heard.values()):
+        return f"{_join_names(left_last)} are all marked as the last to leave; there may have been two clusters"
+    if left_last and any(report.seqno > received[left_last[0]].seqno for report in received.values()):
         return f"{left_last[0]} is marked as the last to leave, but another member is ahead of it"
     return None
 
 
-def _furthest(members: Iterable[Member], heard: Mapping[str, MemberReport]) -> str:
+def _most_advanced(members: Iterable[Member], received: Mapping[str, MemberReport]) -> str:
     """Return the member with the highest seqno. The lowest node ID breaks a tie."""
-    known_members = [member for member in members if member.name in heard]
-    return max(known_members, key=lambda member: (heard[member.name].seqno, -member.node_id)).name
+    known_members = [member for member in members if member.name in received]
+    return max(known_members, key=lambda member: (received[member.name].seqno, -member.node_id)).name
 
 
-def _by_hand(members: Sequence[Member], heard: Mapping[str, MemberReport]) -> str | None:
+def _manual_command(members: Sequence[Member], received: Mapping[str, MemberReport]) -> str | None:
     """Return the command with which an operator can bootstrap the most advanced known member."""
-    readable = {name: report for name, report in heard.items() if report.position is not None}
+    readable = {name: report for name, report in received.items() if report.position is not None}
     if not readable:
         return None
-    name = _furthest(members, readable)
+    name = _most_advanced(members, readable)
     address = next(member.address for member in members if member.name == name)
     return f"ssh {address} trivet-agent database bootstrap --position {readable[name].position}"
 
 
-def recovers_itself(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> bool:
+def can_auto_recover(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> bool:
     """Return whether ``pc.recovery`` can restore the primary component automatically.
 
     It needs every member of the last view. A member that left cleanly has no saved view.
@@ -214,7 +218,7 @@ def recovers_itself(members: Sequence[Member], reports: Mapping[str, MemberRepor
     return all(member.name in reports and reports[member.name].view_saved for member in members)
 
 
-def formation(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> str | None:
+def start_mode(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> str | None:
     """Return how a converge may start the cluster: ``join``, ``bootstrap`` (a new cluster) or ``recover``.
 
     Return None if there is data but no primary component, which needs an election. A single member can always recover.
@@ -225,10 +229,10 @@ def formation(members: Sequence[Member], reports: Mapping[str, MemberReport]) ->
         return None
     if not any(report.has_data for report in reports.values()):
         return "bootstrap"
-    return "recover" if len(members) == 1 or recovers_itself(members, reports) else None
+    return "recover" if len(members) == 1 or can_auto_recover(members, reports) else None
 
 
-def evidence(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> str:
+def format_evidence(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> str:
     """Format the members' reports as a table."""
     rows: list[tuple[str, ...]] = [
         ("node", "unit", "component", "uuid", "seqno", "position", "left last", "view saved", "problem")
@@ -247,5 +251,5 @@ def evidence(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> 
     return "\n".join(line.rstrip() for line in lines)
 
 
-def _listed(names: Iterable[str]) -> str:
+def _join_names(names: Iterable[str]) -> str:
     return ", ".join(names)

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from trivet.node.health.facts import ServiceFacts
 
-LONG_SECONDS = 30.0
+LONG_RUNNING_SECONDS = 30.0
 """A transaction, lock or statement that lasts this long is reported, because a switchover would interrupt it."""
 HUGE_ROWS = 1_000_000
 """Rows changed by one transaction. Galera replicates it whole at commit, and all other writes stall until every member
@@ -44,7 +44,7 @@ class Client:
     @property
     def kept_seconds(self) -> float:
         """How long it has held state that closing the connection would lose."""
-        return max(self._worked_seconds, self.lock_seconds)
+        return max(self._busy_seconds, self.lock_seconds)
 
     @property
     def is_singleton(self) -> bool:
@@ -52,10 +52,10 @@ class Client:
 
         Single-instance programs behave like this. Magento's queue consumers hold such a lock for hours.
         """
-        return self.lock_seconds >= LONG_SECONDS > self._worked_seconds
+        return self.lock_seconds >= LONG_RUNNING_SECONDS > self._busy_seconds
 
     @property
-    def _worked_seconds(self) -> float:
+    def _busy_seconds(self) -> float:
         running = 0.0 if self.idle else self.seconds
         return max(running, self.transaction_seconds or 0.0, self.other_lock_seconds or 0.0)
 

@@ -8,13 +8,13 @@ from dataclasses import replace
 from typing import Any
 
 from trivet.node.common.command import run_transient
-from trivet.node.common.repair import Repair, Up
+from trivet.node.common.repair import Repair, UpServers
 from trivet.node.common.symptom import (
-    DISTURBED_LOOKS,
-    DOWN_LOOKS,
+    DOWN_CHECKS,
     KILL,
-    OUTAGE_LOOKS,
-    Remedy,
+    OUTAGE_CHECKS,
+    TRANSIENT_CHECKS,
+    RepairAction,
     Symptom,
     View,
     hung,
@@ -22,15 +22,15 @@ from trivet.node.common.symptom import (
 )
 from trivet.node.health.config import MARIADB_DIRECTORY, NodeConfig
 from trivet.node.health.facts import NodeFacts
-from trivet.node.services.database.clients import words
+from trivet.node.services.database.clients import describe_client
 from trivet.node.services.database.command import START_SECONDS, STOP_SECONDS
-from trivet.node.services.database.election import Election, Outcome, elect, recovers_itself
+from trivet.node.services.database.election import Election, Outcome, can_auto_recover, elect
 from trivet.node.services.database.facts import DatabaseFacts
 from trivet.node.services.proxy.facts import WRITER_BACKEND, ProxiesFacts
 
-PC_RECOVERY_LOOKS = 12
+PC_RECOVERY_CHECKS = 12
 """Health checks to wait for ``pc.recovery`` before members are stopped to recover their positions."""
-NEW_COPY_OF_DATABASE = (
+RESYNC_COMMAND = (
     f"systemctl stop mariadb && mv {MARIADB_DIRECTORY} {MARIADB_DIRECTORY}.damaged && "
     f"install -d -o mysql -g mysql {MARIADB_DIRECTORY} && systemctl start mariadb"
 )
@@ -53,21 +53,21 @@ def symptoms(view: View) -> Iterator[Symptom]:
     database = view.own.of(DatabaseFacts)
     if database.transfer is not None:
         return
-    if len(view.config.members) > 1 and not _primary_somewhere(view):
-        yield from _outage(view)
+    if len(view.config.members) > 1 and not _has_primary_component(view):
+        yield from _outage_symptoms(view)
         return
     yield from _huge_transactions(view)
     yield from stopped(view, "database", ("mariadb",))
     yield from hung(view, "database", ("mariadb",), database.error, serves_database)
-    if view.state("mariadb") == "active" and database.error is None and database.wsrep and _out_of_step(view):
+    if view.state("mariadb") == "active" and database.error is None and database.wsrep and _is_out_of_sync(view):
         yield Symptom(
             service="database",
             subject="mariadb",
             problem="out of step",
             reason=f"has state {database.state or 'unknown'} and cluster status {database.cluster_status or 'unknown'}",
-            looks=DISTURBED_LOOKS,
+            looks=TRANSIENT_CHECKS,
             # Kill instead of restart: MariaDB 10.11 does not exit after a state transfer has failed halfway.
-            remedy=Remedy(KILL, ("mariadb",)) if view.served_elsewhere(serves_database) else None,
+            remedy=RepairAction(KILL, ("mariadb",)) if view.served_elsewhere(serves_database) else None,
             alone=True,
         )
 
@@ -80,14 +80,14 @@ def _huge_transactions(view: View) -> Iterator[Symptom]:
             service="database",
             subject=f"connection {client.number}",
             problem="huge transaction",
-            reason=words(client, names),
+            reason=describe_client(client, names),
             looks=1,
             # No automatic repair: killing it loses its work, and the rollback is slow too.
             next_command=f"ssh {view.config.address} mariadb-admin kill {client.number}",
         )
 
 
-def _primary_somewhere(view: View) -> bool:
+def _has_primary_component(view: View) -> bool:
     """Return whether any member is in a primary component, according to its report or the local HAProxy.
 
     HAProxy checks the databases directly, so dead agents are not mistaken for a cluster outage.
@@ -98,7 +98,7 @@ def _primary_somewhere(view: View) -> bool:
     return ready or any(report.primary for report in view.reports.values())
 
 
-def _out_of_step(view: View) -> bool:
+def _is_out_of_sync(view: View) -> bool:
     """Return whether the member is disconnected or in a state that is not part of a normal state transfer."""
     database = view.own.of(DatabaseFacts)
     if database.cluster_status != "Primary" or not database.connected:
@@ -107,13 +107,13 @@ def _out_of_step(view: View) -> bool:
     return database.state in ("", "Initialized", "Inconsistent", "Disconnected")
 
 
-def _outage(view: View) -> Iterator[Symptom]:
+def _outage_symptoms(view: View) -> Iterator[Symptom]:
     """Handle a cluster without a primary component: wait for ``pc.recovery``, then hold an election."""
-    if any(_withheld(facts) for facts in view.heard.values()):
+    if any(_is_disabled(facts) for facts in view.heard.values()):
         return  # The members are being stopped or started on purpose.
     members = view.config.members
     election = elect(members, view.reports)
-    checks = PC_RECOVERY_LOOKS if recovers_itself(members, view.reports) else OUTAGE_LOOKS
+    checks = PC_RECOVERY_CHECKS if can_auto_recover(members, view.reports) else OUTAGE_CHECKS
     outage = Symptom(
         service="database",
         subject="galera",
@@ -124,28 +124,28 @@ def _outage(view: View) -> Iterator[Symptom]:
         each_its_part=True,
         next_command=election.next_command,
     )
-    yield _part_in(view, election, outage)
+    yield _with_local_action(view, election, outage)
 
 
-def _withheld(facts: NodeFacts) -> bool:
+def _is_disabled(facts: NodeFacts) -> bool:
     """Return whether the member's database is drained or disabled."""
     return facts.drained("database") is not None or "mariadb" in facts.host.disabled_units
 
 
-def _part_in(view: View, election: Election, outage: Symptom) -> Symptom:
+def _with_local_action(view: View, election: Election, outage: Symptom) -> Symptom:
     """Add the repair action that this node must take, if any, to the outage symptom."""
     own_report = view.reports.get(view.config.name)
     if own_report is None or election.outcome is Outcome.REFUSED:
         return replace(outage, reason=f"{outage.reason}\n{election.evidence}")
     if election.acts(view.config.name) and election.position:
         # All members are stopped and their positions are final, so there is no reason to wait.
-        bootstrap = Remedy(BOOTSTRAP, (election.position,))
-        return replace(outage, remedy=bootstrap, alone=True, looks=min(outage.looks, DOWN_LOOKS))
+        bootstrap = RepairAction(BOOTSTRAP, (election.position,))
+        return replace(outage, remedy=bootstrap, alone=True, looks=min(outage.looks, DOWN_CHECKS))
     transfer = any(report.transfer for report in view.reports.values())
     hung = own_report.unit == "active" and not own_report.answers
     unsettled = not own_report.down or (own_report.position is None and own_report.unreadable is None)
     if election.outcome is Outcome.UNSETTLED and unsettled and not hung and not transfer:
-        return replace(outage, remedy=Remedy(SETTLE))
+        return replace(outage, remedy=RepairAction(SETTLE))
     return replace(outage, waits=not hung)
 
 
@@ -159,26 +159,26 @@ def _bootstrap(arguments: Sequence[str], _config: NodeConfig, _data: Mapping[str
     return f"formed the primary component from {arguments[0]}"
 
 
-def _unserved(config: NodeConfig, up: Up) -> tuple[str, ...]:
+def _down_backends(config: NodeConfig, up: UpServers) -> tuple[str, ...]:
     return up.misses(config.name, WRITER_BACKEND)
 
 
-def _waits_for_others(view: View, unit: str) -> bool:
-    return unit == "mariadb" and len(view.config.members) > 1 and not _primary_somewhere(view)
+def _is_waiting_for_peers(view: View, unit: str) -> bool:
+    return unit == "mariadb" and len(view.config.members) > 1 and not _has_primary_component(view)
 
 
-def _advice_after_falls(view: View, unit: str) -> str:
+def _crash_loop_advice(view: View, unit: str) -> str:
     """Suggest a manual resync if other members are serving. The agent never discards data itself."""
     if unit != "mariadb" or not any(serves_database(facts) for facts in view.peers.values()):
         return ""
-    command = f"ssh {view.config.address} '{NEW_COPY_OF_DATABASE}'"
+    command = f"ssh {view.config.address} '{RESYNC_COMMAND}'"
     return f"; if its data is corrupt, resync it from the other members: {command}"
 
 
 REPAIR = Repair(
     symptoms=symptoms,
     acts={SETTLE: _settle, BOOTSTRAP: _bootstrap},
-    unserved=_unserved,
-    waits_for_others=_waits_for_others,
-    advice_after_falls=_advice_after_falls,
+    unserved=_down_backends,
+    waits_for_others=_is_waiting_for_peers,
+    advice_after_falls=_crash_loop_advice,
 )

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from trivet.node.health.facts import ClusterFacts, answering
+from trivet.node.health.facts import ClusterFacts, reachable_nodes
 from trivet.node.services.proxy.facts import HOLD_SERVER, WRITER_BACKEND, ProxiesFacts
 
 
@@ -13,14 +13,14 @@ def proxy_writer(proxies: ProxiesFacts) -> str | None:
     HAProxy prefers the server in the stick table unless it is down or in maintenance (a draining server keeps its
     sticky traffic), then the first usable active server, then the first usable backup.
     """
-    if _sticks(proxies):
+    if _has_sticky_writer(proxies):
         return proxies.sticky_writer
     servers = (item for item in proxies.backend(WRITER_BACKEND) if item.server != HOLD_SERVER)
     usable = sorted((item for item in servers if item.usable), key=lambda item: item.backup)
     return usable[0].server if usable else None
 
 
-def _sticks(proxies: ProxiesFacts) -> bool:
+def _has_sticky_writer(proxies: ProxiesFacts) -> bool:
     return any(
         server.server == proxies.sticky_writer and (server.usable or server.status.startswith("DRAIN"))
         for server in proxies.backend(WRITER_BACKEND)
@@ -31,8 +31,10 @@ def writers(facts: ClusterFacts) -> dict[str, str]:
     """Map each proxy's node to its sticky writer, omitting proxies that have not chosen one."""
     return {
         name: proxies.sticky_writer
-        for name, node in answering(facts).items()
-        if (proxies := node.of(ProxiesFacts)).error is None and proxies.sticky_writer is not None and _sticks(proxies)
+        for name, node in reachable_nodes(facts).items()
+        if (proxies := node.of(ProxiesFacts)).error is None
+        and proxies.sticky_writer is not None
+        and _has_sticky_writer(proxies)
     }
 
 
@@ -41,7 +43,7 @@ def writer(facts: ClusterFacts) -> str | None:
 
     If no proxy has chosen one yet, return the node that all of them would choose next.
     """
-    proxies = [node.of(ProxiesFacts) for node in answering(facts).values()]
+    proxies = [node.of(ProxiesFacts) for node in reachable_nodes(facts).values()]
     candidates: set[str | None] = set(writers(facts).values())
     candidates = candidates or {proxy_writer(item) for item in proxies if item.error is None}
     return candidates.pop() if len(candidates) == 1 else None

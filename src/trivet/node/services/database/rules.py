@@ -5,11 +5,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.node.health.cluster import COMING_OR_GOING, NOT_RUNNING, Cluster, Rules, listed
+from trivet.node.health.cluster import NOT_RUNNING, TRANSITIONAL_STATES, Cluster, Rules, join_names
 from trivet.node.health.facts import NodeFacts
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.backup.facts import BackupFacts
-from trivet.node.services.database.clients import words
+from trivet.node.services.database.clients import describe_client
 from trivet.node.services.database.facts import UNLIMITED_BYTES, DatabaseFacts
 from trivet.node.services.database.roles import proxy_writer, writers
 from trivet.node.services.proxy.facts import ProxiesFacts
@@ -21,34 +21,34 @@ _TRANSFER_STATES = ("Joining", "Joiner", "Donor", "Joined", "Waiting")
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    results = (_of_node(cluster, node, facts) for node, facts in cluster.members())
+    results = (_check_node(cluster, node, facts) for node, facts in cluster.members())
     node_findings = [finding for finding in results if finding is not None]
     yield from node_findings
-    yield from _notes(cluster)
-    yield from _of_cluster(cluster)
+    yield from _informational_findings(cluster)
+    yield from _check_cluster(cluster)
     yield from server_findings(cluster, SERVICE, ("db_writer", "db_reader"), node_findings)
     yield from hold_findings(cluster, SERVICE, ("db_writer",))
-    yield from _of_writer(cluster)
+    yield from _check_writer(cluster)
 
 
-def _of_node(cluster: Cluster, node: str, facts: NodeFacts) -> Finding | None:
+def _check_node(cluster: Cluster, node: str, facts: NodeFacts) -> Finding | None:
     database = facts.of(DatabaseFacts)
     if database.transfer is not None:
         reason = f"a state transfer is running ({database.transfer})"
         return Finding(SERVICE, node, State.BUSY, reason, cluster.logs(node, "mariadb"))
-    if unreachable := cluster.silent(SERVICE, node, database, "mariadb", database.unit):
+    if unreachable := cluster.unresponsive_finding(SERVICE, node, database, "mariadb", database.unit):
         return unreachable
     if not database.wsrep:
         if cluster.expectation.count == 1:
             return None
         return Finding(SERVICE, node, State.BROKEN, "replication is disabled", cluster.logs(node, "mariadb"))
-    problem = _membership(database, facts.of(BackupFacts))
+    problem = _check_membership(database, facts.of(BackupFacts))
     if problem is None:
         return None
     return Finding(SERVICE, node, *problem, cluster.on(node, "trivet-agent database status"))
 
 
-def _notes(cluster: Cluster) -> Iterator[Finding]:
+def _informational_findings(cluster: Cluster) -> Iterator[Finding]:
     """Yield informational findings, which do not make a member unhealthy."""
     names = {item.address: item.name for item in cluster.expectation.machines}
     for node, facts in cluster.members():
@@ -62,10 +62,12 @@ def _notes(cluster: Cluster) -> Iterator[Finding]:
             yield Finding(SERVICE, node, State.HEALTHY, reason, cluster.on(node, "trivet-agent database status"))
         for client in database.huge:
             command = cluster.on(node, f"mariadb-admin kill {client.number}")
-            yield Finding(SERVICE, node, State.HEALTHY, f"very large transaction: {words(client, names)}", command)
+            yield Finding(
+                SERVICE, node, State.HEALTHY, f"very large transaction: {describe_client(client, names)}", command
+            )
 
 
-def _membership(database: DatabaseFacts, backup: BackupFacts) -> tuple[State, str] | None:
+def _check_membership(database: DatabaseFacts, backup: BackupFacts) -> tuple[State, str] | None:
     """Return the state and reason to report for a responding Galera member, or None."""
     if backup.made_by and database.cluster_status == "Primary" and database.state.startswith("Donor"):
         return State.HEALTHY, f"is desynced for a backup, so it does not slow down writes ({backup.made_by})"
@@ -84,7 +86,7 @@ def _membership(database: DatabaseFacts, backup: BackupFacts) -> tuple[State, st
     return None
 
 
-def _members(cluster: Cluster) -> dict[str, DatabaseFacts]:
+def _primary_members(cluster: Cluster) -> dict[str, DatabaseFacts]:
     """Return the responding members that are in a primary component."""
     return {
         node: database
@@ -95,56 +97,60 @@ def _members(cluster: Cluster) -> dict[str, DatabaseFacts]:
     }
 
 
-def _of_cluster(cluster: Cluster) -> Iterator[Finding]:
-    members = _members(cluster)
-    if not members and (outage := _outage(cluster)):
+def _check_cluster(cluster: Cluster) -> Iterator[Finding]:
+    members = _primary_members(cluster)
+    if not members and (outage := _check_outage(cluster)):
         yield outage
     uuids: dict[str, list[str]] = {}
     for node, database in members.items():
         uuids.setdefault(database.cluster_uuid, []).append(node)
     if len(uuids) > 1:
-        parts = "; ".join(f"{listed(nodes)}: {uuid or 'none'}" for uuid, nodes in uuids.items())
+        parts = "; ".join(f"{join_names(nodes)}: {uuid or 'none'}" for uuid, nodes in uuids.items())
         yield Finding(SERVICE, None, State.BROKEN, f"there is more than one cluster ({parts})")
     expected = cluster.expectation.count
     sizes = {node: database.size for node, database in members.items() if database.size != expected}
     if not sizes:
         return
     absent = frozenset(node.name for node in cluster.expectation.nodes) - members.keys()
-    transitioning = frozenset(node for node, facts in cluster.members() if _on_its_way(facts.of(DatabaseFacts)))
+    transitioning = frozenset(node for node, facts in cluster.members() if _is_transitioning(facts.of(DatabaseFacts)))
     size_summary = ", ".join(f"{node} sees {size}" for node, size in sizes.items())
     reason = f"the cluster should have {expected} members: {size_summary}"
     if absent:
-        reason += f"; missing: {listed(absent)}"
+        reason += f"; missing: {join_names(absent)}"
     command = cluster.on(next(iter(sizes)), "trivet-agent database status")
     yield Finding(SERVICE, None, cluster.absence(SERVICE, absent, transitioning), reason, command)
 
 
-def _outage(cluster: Cluster) -> Finding | None:
+def _check_outage(cluster: Cluster) -> Finding | None:
     """Report an outage if every checked member of a multi-node cluster is known to be outside a primary component."""
     members = dict(cluster.members())
     is_clustered = cluster.expectation.count > 1
-    if not members or not is_clustered or not all(_is_out(facts.of(DatabaseFacts)) for facts in members.values()):
+    if (
+        not members
+        or not is_clustered
+        or not all(_is_outside_primary(facts.of(DatabaseFacts)) for facts in members.values())
+    ):
         return None
-    reason = f"no member is in a primary component (checked: {listed(list(members))})"
+    reason = f"no member is in a primary component (checked: {join_names(list(members))})"
     return Finding(
         SERVICE, None, State.BROKEN, reason, f"trivet recover {cluster.expectation.argument} database --plan"
     )
 
 
-def _is_out(database: DatabaseFacts) -> bool:
+def _is_outside_primary(database: DatabaseFacts) -> bool:
     """Return whether a member is known to be outside a primary component. A starting or slow one may be inside."""
-    if _on_its_way(database):
+    if _is_transitioning(database):
         return False
     if database.error is None:
         return database.cluster_status != "Primary"
     return database.down or database.unit in NOT_RUNNING
 
 
-def _on_its_way(database: DatabaseFacts) -> bool:
-    return database.transfer is not None or (database.error is not None and database.unit in COMING_OR_GOING)
+def _is_transitioning(database: DatabaseFacts) -> bool:
+    return database.transfer is not None or (database.error is not None and database.unit in TRANSITIONAL_STATES)
 
 
-def _of_writer(cluster: Cluster) -> Iterator[Finding]:
+def _check_writer(cluster: Cluster) -> Iterator[Finding]:
     for node, facts in cluster.machines():
         if facts.of(ProxiesFacts).error is None and proxy_writer(facts.of(ProxiesFacts)) is None:
             command = cluster.on(node, "trivet-agent proxy states")

@@ -12,7 +12,7 @@ _NO_SERVER = re.compile(r"ERROR 2002 \(HY000\).*\((2|111)\)")
 """The client's error when the socket does not exist (2) or refuses the connection (111)."""
 
 
-def ask(statements: str, deadline: Deadline, *, go_on: bool = False) -> str:
+def run_sql(statements: str, deadline: Deadline, *, ignore_errors: bool = False) -> str:
     """Run statements and return the rows, one per line, as unescaped tab-separated values.
 
     Args:
@@ -35,13 +35,13 @@ def ask(statements: str, deadline: Deadline, *, go_on: bool = False) -> str:
             "--batch",
             "--raw",
             "--skip-column-names",
-            *(["--force"] if go_on else []),
+            *(["--force"] if ignore_errors else []),
             f"--execute={statements}",
         ],
         deadline,
     )
     statement_failed = " at line " in output.complaint
-    if output.code != 0 and not (go_on and statement_failed):
+    if output.code != 0 and not (ignore_errors and statement_failed):
         error_type = NotRunning if _NO_SERVER.search(output.complaint) else NoAnswer
         raise error_type(f"mariadb: {output.complaint}")
     return output.stdout

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-WITH_ROWS = "TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')"
+TABLES_WITH_ROWS = "TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')"
 """Tables that store rows. A system-versioned table also stores their history."""
-ALL = "TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE')"
+MOVABLE_TABLES = "TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE')"
 """Everything that ``RENAME TABLE`` can move to another database, which excludes views."""

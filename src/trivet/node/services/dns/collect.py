@@ -12,7 +12,7 @@ from trivet.node.health.external import Deadline, NoAnswer, NotRunning
 from trivet.node.health.facts import ServiceFacts
 from trivet.node.services.dns.facts import DnsFacts
 from trivet.node.services.dns.settings import Settings
-from trivet.node.services.dns.wire import ask_server, ask_watcher
+from trivet.node.services.dns.wire import query_name_server, query_watcher
 from trivet.node.specs.dns import GDNSD
 
 
@@ -24,11 +24,11 @@ def collect(config: NodeConfig, deadline: Deadline) -> DnsFacts:
     server = ServiceFacts()
     try:
         if settings.publisher == GDNSD:
-            ask_server(config.address, settings.zone, deadline)
+            query_name_server(config.address, settings.zone, deadline)
     except NoAnswer as error:
         server = ServiceFacts(error=str(error), down=isinstance(error, NotRunning))
     try:
-        return replace(ask_watcher(config.address, settings.secret, deadline), server=server)
+        return replace(query_watcher(config.address, settings.secret, deadline), server=server)
     except NoAnswer as error:
         return DnsFacts(error=str(error), down=isinstance(error, NotRunning), server=server)
 

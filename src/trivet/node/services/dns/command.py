@@ -17,11 +17,11 @@ from trivet.node.services.dns import challenges
 from trivet.node.services.dns.collect import collect
 from trivet.node.services.dns.settings import Settings
 from trivet.node.services.dns.watch import Watcher
-from trivet.node.services.dns.wire import ask_watcher
+from trivet.node.services.dns.wire import query_watcher
 from trivet.node.specs.dns import GDNSD, SERVER_UNIT, WATCHER_UNIT
 
-LOOK_SECONDS = 4.0
-SPREAD_SECONDS = 15.0
+CHECK_SECONDS = 4.0
+PROPAGATION_SECONDS = 15.0
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
@@ -49,7 +49,7 @@ def run_watch(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
 def run_status(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Return the watcher's report. Fail if the watcher or gdnsd is down; a provider error is only reported."""
     node, settings, deadline = NodeConfig.from_mapping(config), Settings.load(), time.monotonic() + args.wait
-    while error := (facts := collect(node, Deadline(LOOK_SECONDS))).error or facts.server.error:
+    while error := (facts := collect(node, Deadline(CHECK_SECONDS))).error or facts.server.error:
         if time.monotonic() >= deadline:
             raise AgentError(f"{error}; see journalctl -u {WATCHER_UNIT if facts.error else SERVER_UNIT}")
         time.sleep(0.2)
@@ -70,12 +70,12 @@ def run_challenge(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[s
     node, settings = NodeConfig.from_mapping(config), Settings.load()
     if settings.publisher != GDNSD:
         raise AgentError(f"the nodes do not serve DNS; set dns_publisher to {GDNSD} or use another acme_dns_provider")
-    name = challenges.name_of(args.record, args.proof, settings.zone)
+    name = challenges.challenge_name(args.record, args.proof, settings.zone)
     if args.verb == "cleanup":
-        challenges.take_back(args.proof)
+        challenges.remove(args.proof)
         return {"nodes": []}
-    challenges.put(name, args.proof)
-    deadline = time.monotonic() + SPREAD_SECONDS
+    challenges.store(name, args.proof)
+    deadline = time.monotonic() + PROPAGATION_SECONDS
     while True:
         time.sleep(0.2)
         published = {}
@@ -83,7 +83,7 @@ def run_challenge(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[s
             # Skip unreachable nodes: their gateway addresses have moved to a node that responds.
             with contextlib.suppress(NoAnswer):
                 published[member.name] = (
-                    args.proof in ask_watcher(member.address, settings.secret, Deadline(1.0)).proofs
+                    args.proof in query_watcher(member.address, settings.secret, Deadline(1.0)).proofs
                 )
         if all(published.values()) or time.monotonic() >= deadline:
             break

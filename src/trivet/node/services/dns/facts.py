@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from trivet.node.health.facts import ServiceFacts
 
-STATUS = "trivet-agent dns status"
+STATUS_COMMAND = "trivet-agent dns status"
 
 
 @dataclass(frozen=True, kw_only=True)

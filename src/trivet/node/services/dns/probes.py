@@ -7,7 +7,7 @@ import socket
 import ssl
 import struct
 
-from trivet.node.health.external import Deadline, NoAnswer, tcp_connection, unix_dialogue
+from trivet.node.health.external import Deadline, NoAnswer, tcp_connection, unix_request
 from trivet.node.health.http import OK, exchange
 from trivet.node.specs.cache import CHECK_PAGE
 from trivet.node.specs.gateway import HAPROXY_SOCKET, HTTP_PORT, HTTPS_PORT
@@ -24,7 +24,7 @@ _UNVERIFIED.check_hostname = False
 _UNVERIFIED.verify_mode = ssl.CERT_NONE
 
 
-def on_interface(interface: str) -> set[str]:
+def interface_addresses(interface: str) -> set[str]:
     """List an interface's IPv4 addresses through rtnetlink(7). Raise OSError if it does not exist."""
     index, addresses = socket.if_nametoindex(interface), set[str]()
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, socket.NETLINK_ROUTE) as kernel:
@@ -38,11 +38,11 @@ def on_interface(interface: str) -> set[str]:
                 if kind != _RTM_NEWADDR:
                     return addresses
                 if _ADDRESS.unpack_from(data, _MESSAGE.size)[-1] == index:
-                    addresses |= _local(data[_MESSAGE.size + _ADDRESS.size : length])
+                    addresses |= _parse_local_address(data[_MESSAGE.size + _ADDRESS.size : length])
                 data = data[(length + 3) & ~3 :]
 
 
-def _local(attributes: bytes) -> set[str]:
+def _parse_local_address(attributes: bytes) -> set[str]:
     while attributes:
         length, kind = _ATTRIBUTE.unpack_from(attributes)
         if kind == _IFA_LOCAL:
@@ -51,7 +51,7 @@ def _local(attributes: bytes) -> set[str]:
     return set()
 
 
-def listens(address: str, deadline: Deadline) -> bool:
+def is_listening(address: str, deadline: Deadline) -> bool:
     """Return whether the HTTP port accepts connections. The kernel accepts them even if HAProxy is frozen."""
     try:
         tcp_connection(address, HTTP_PORT.default, deadline).close()
@@ -60,17 +60,17 @@ def listens(address: str, deadline: Deadline) -> bool:
     return True
 
 
-def proxy_serves(deadline: Deadline) -> bool:
+def is_proxy_serving(deadline: Deadline) -> bool:
     """Return whether the local HAProxy is listening and responds on its admin socket."""
     try:
-        return listens("127.0.0.1", deadline) and bool(
-            unix_dialogue(HAPROXY_SOCKET.default, "show version\n", deadline)
+        return is_listening("127.0.0.1", deadline) and bool(
+            unix_request(HAPROXY_SOCKET.default, "show version\n", deadline)
         )
     except NoAnswer:
         return False
 
 
-def shakes_hands(address: str, name: str, deadline: Deadline) -> bool:
+def accepts_tls(address: str, name: str, deadline: Deadline) -> bool:
     """Return whether a machine completes a TLS handshake. The certificate is not verified."""
     try:
         with tcp_connection(address, HTTPS_PORT.default, deadline) as connection:
@@ -80,7 +80,7 @@ def shakes_hands(address: str, name: str, deadline: Deadline) -> bool:
     return True
 
 
-def edge_serves(address: str, name: str, deadline: Deadline) -> bool:
+def is_edge_serving(address: str, name: str, deadline: Deadline) -> bool:
     """Return whether an edge responds and reports that it can reach the nodes."""
     try:
         with (

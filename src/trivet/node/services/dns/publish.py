@@ -15,19 +15,19 @@ from pathlib import Path
 
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
-from trivet.node.health.external import silent_end
+from trivet.node.health.external import describe_exit
 from trivet.node.services.dns.settings import Settings
 from trivet.node.specs.dns import ADDRESSES_FILE, GDNSD, RFC2136
 
 UPDATE_SECONDS = 5
 COMMAND_SECONDS = 30
-FIRST_RETRY_SECONDS, LAST_RETRY_SECONDS = 2.0, 60.0
+FIRST_RETRY_SECONDS, MAX_RETRY_SECONDS = 2.0, 60.0
 CONFIRM_SECONDS = COMMAND_SECONDS + 5.0
 """A new writer publishes again after this long, in case a slow update from the previous writer overwrote its own."""
 REFRESH_SECONDS = 600.0
 """Periodic updates revert external changes, and reveal an invalid key before a failover needs it."""
-TOLD_CHARACTERS = 300
-SHORTEST_SECRET = 8
+MAX_ERROR_CHARACTERS = 300
+MIN_SECRET_LENGTH = 8
 HINTS = {
     "YXRRSET": "one of dns_names is a CNAME in that zone",
     "NOTAUTH": "check dns_zone, dns_key_name, dns_key_algorithm and dns_key_secret",
@@ -36,7 +36,7 @@ HINTS = {
 
 
 @dataclass
-class Pace:
+class PublishSchedule:
     """Decides when the current writer publishes. Pure."""
 
     tried: tuple[str, ...] = ()
@@ -55,7 +55,7 @@ class Pace:
         self.tried, self.failure = answers, failure
         if failure:
             self.again = now + self.retry_seconds
-            self.retry_seconds = min(2 * self.retry_seconds, LAST_RETRY_SECONDS)
+            self.retry_seconds = min(2 * self.retry_seconds, MAX_RETRY_SECONDS)
             return
         self.confirmed |= bool(self.written) and now >= self.again
         self.written, self.retry_seconds = answers, FIRST_RETRY_SECONDS
@@ -84,7 +84,7 @@ def publish(settings: Settings, answers: Sequence[str]) -> None:
         failure = failure and f"gdnsdctl: {failure}"
     elif settings.publisher == RFC2136:
         # Use TCP to detect an unreachable server immediately. The key goes on standard input only.
-        update = _update(settings, {**dict.fromkeys(settings.names, general), **edge_records})
+        update = _nsupdate_script(settings, {**dict.fromkeys(settings.names, general), **edge_records})
         failure = _run(["nsupdate", "-v"], update, {}, UPDATE_SECONDS, secrets)
         hint = "".join(f"; {text}" for code, text in HINTS.items() if code in failure)
         failure = failure and f"nsupdate to {settings.server}: {failure}{hint}"
@@ -105,7 +105,7 @@ def publish(settings: Settings, answers: Sequence[str]) -> None:
         raise AgentError(failure)
 
 
-def _update(settings: Settings, by_name: Mapping[str, Sequence[str]]) -> str:
+def _nsupdate_script(settings: Settings, by_name: Mapping[str, Sequence[str]]) -> str:
     """Build a single nsupdate message. The server applies it atomically, so a name always has an address."""
     lines = [
         f"server {settings.server} {settings.server_port}",
@@ -119,7 +119,7 @@ def _update(settings: Settings, by_name: Mapping[str, Sequence[str]]) -> str:
     return "\n".join([*lines, "send", ""])
 
 
-def _run(words: list[str], text: str, variables: Mapping[str, str], seconds: float, secrets: Sequence[str]) -> str:
+def _run(argv: list[str], text: str, variables: Mapping[str, str], seconds: float, secrets: Sequence[str]) -> str:
     """Run a program and return its error, empty on success. Kill its children, so that none can publish later."""
     environment = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "LC_ALL": "C.UTF-8", **variables}
     try:
@@ -127,7 +127,7 @@ def _run(words: list[str], text: str, variables: Mapping[str, str], seconds: flo
         with (
             tempfile.TemporaryFile() as output,
             subprocess.Popen(
-                words, stdin=subprocess.PIPE, stdout=output, stderr=output, env=environment, start_new_session=True
+                argv, stdin=subprocess.PIPE, stdout=output, stderr=output, env=environment, start_new_session=True
             ) as process,
         ):
             try:
@@ -140,9 +140,9 @@ def _run(words: list[str], text: str, variables: Mapping[str, str], seconds: flo
     except subprocess.TimeoutExpired:
         return f"timed out after {seconds} s"
     except OSError as error:
-        return f"{words[0]}: {error.strerror}"
+        return f"{argv[0]}: {error.strerror}"
     if process.returncode == 0:
         return ""
     for secret in secrets:
-        message = message.replace(secret, "…") if len(secret) >= SHORTEST_SECRET else message
-    return message.strip().rpartition("\n")[2].strip()[:TOLD_CHARACTERS] or silent_end(process.returncode)
+        message = message.replace(secret, "…") if len(secret) >= MIN_SECRET_LENGTH else message
+    return message.strip().rpartition("\n")[2].strip()[:MAX_ERROR_CHARACTERS] or describe_exit(process.returncode)

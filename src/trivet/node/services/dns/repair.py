@@ -5,12 +5,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from trivet.node.common.repair import Question, Repair
-from trivet.node.common.symptom import DISTURBED_LOOKS, Symptom, View, hung, stopped
+from trivet.node.common.repair import LivenessCheck, Repair
+from trivet.node.common.symptom import TRANSIENT_CHECKS, Symptom, View, hung, stopped
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline
 from trivet.node.services.dns.collect import collect
-from trivet.node.services.dns.facts import STATUS, DnsFacts
+from trivet.node.services.dns.facts import STATUS_COMMAND, DnsFacts
 from trivet.node.specs.dns import ENABLED, GDNSD, PUBLISHER, SERVER_UNIT, WATCHER_UNIT
 
 
@@ -35,13 +35,13 @@ def symptoms(view: View) -> Iterator[Symptom]:
                 subject="addresses",
                 problem=problem,
                 reason=reason,
-                looks=DISTURBED_LOOKS,
+                looks=TRANSIENT_CHECKS,
                 cluster_wide=cluster_wide,
-                next_command=f"ssh {view.config.address} {STATUS}",
+                next_command=f"ssh {view.config.address} {STATUS_COMMAND}",
             )
 
 
-def _pulse(config: NodeConfig, deadline: Deadline) -> Mapping[str, Question]:
+def _liveness_checks(config: NodeConfig, deadline: Deadline) -> Mapping[str, LivenessCheck]:
     def unresponsive_units() -> tuple[str, ...]:
         facts = collect(config, deadline)
         return tuple(unit for unit, part in ((WATCHER_UNIT, facts), (SERVER_UNIT, facts.server)) if part.error)
@@ -49,4 +49,4 @@ def _pulse(config: NodeConfig, deadline: Deadline) -> Mapping[str, Question]:
     return {"DNS liveness check": unresponsive_units} if config.terms[ENABLED] and not config.web_only else {}
 
 
-REPAIR = Repair(symptoms=symptoms, pulse=_pulse)
+REPAIR = Repair(symptoms=symptoms, pulse=_liveness_checks)

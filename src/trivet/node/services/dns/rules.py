@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.node.health.cluster import Cluster, Rules, listed
+from trivet.node.health.cluster import Cluster, Rules, join_names
 from trivet.node.health.findings import Finding, State
-from trivet.node.services.dns.facts import STATUS, DnsFacts
+from trivet.node.services.dns.facts import STATUS_COMMAND, DnsFacts
 from trivet.node.specs.dns import SERVER_UNIT, WATCHER_UNIT
 
 SERVICE = "dns"
@@ -22,20 +22,23 @@ def findings(cluster: Cluster) -> Iterator[Finding]:
     for node, facts in cluster.members():
         dns = facts.of(DnsFacts)
         for unit, part in ((WATCHER_UNIT, dns), (SERVER_UNIT, dns.server)):
-            if unreachable := cluster.silent(SERVICE, node, part, unit, facts.host.units.get(unit, "unknown")):
+            if unreachable := cluster.unresponsive_finding(
+                SERVICE, node, part, unit, facts.host.units.get(unit, "unknown")
+            ):
                 yield unreachable
         if dns.failure:
             reason = f"cannot publish the addresses: {dns.failure}"
             yield Finding(SERVICE, node, State.HEALTHY, reason, cluster.logs(node, WATCHER_UNIT))
         if not dns.has_majority:
             reason = (
-                f"cannot reach the watcher on {listed(dns.unheard)}, so gateway failover and provider updates are off"
+                f"cannot reach the watcher on {join_names(dns.unheard)}, "
+                "so gateway failover and provider updates are off"
             )
-            yield Finding(SERVICE, node, State.HEALTHY, reason, cluster.on(node, STATUS))
+            yield Finding(SERVICE, node, State.HEALTHY, reason, cluster.on(node, STATUS_COMMAND))
         elif dns.dead_summary:
             dead_reports.setdefault(dns.dead_summary, node)
     for reason, node in dead_reports.items():
-        yield Finding(SERVICE, None, State.HEALTHY, reason, cluster.on(node, STATUS))
+        yield Finding(SERVICE, None, State.HEALTHY, reason, cluster.on(node, STATUS_COMMAND))
 
 
 RULES = Rules(findings)

@@ -23,10 +23,10 @@ from trivet.node.services.dns.settings import Settings
 from trivet.node.specs.dns import GDNSD, WATCHER_PORT
 
 WRITE_SECONDS = 0.2
-LOOK_SECONDS = 0.5
+CHECK_SECONDS = 0.5
 HANDSHAKE_SECONDS = 1.0
 """Interval at which each node checks a fixed address."""
-PATIENCE_SECONDS = 1.0
+TIMEOUT_SECONDS = 1.0
 """Timeout for a peer node. Other machines may be far away, and get twice as long."""
 
 log = logging.getLogger(__name__)
@@ -38,13 +38,13 @@ class Watcher:
     def __init__(self, config: NodeConfig, settings: Settings) -> None:
         self._config, self._settings = config, settings
         members = [member.name for member in sorted(config.members, key=lambda member: member.node_id)]
-        self._judge = AddressSelector(config.name, members, settings.moving, settings.fixed, settings.edge_addresses)
+        self._selector = AddressSelector(config.name, members, settings.moving, settings.fixed, settings.edge_addresses)
         self._lock = threading.Lock()
         self._decided = DnsFacts()
-        self._pace = publish.Pace()
+        self._schedule = publish.PublishSchedule()
         self._proxy_served = -float("inf")
         self._challenges: dict[str, dict[str, str]] = {member: {} for member in members}
-        self._proofs: tuple[str, ...] = ()
+        self._tokens: tuple[str, ...] = ()
 
     def serve(self) -> None:
         """Run until the process is terminated."""
@@ -55,116 +55,116 @@ class Watcher:
             request_queue_size = 64
 
         class Handler(socketserver.StreamRequestHandler):
-            timeout = PATIENCE_SECONDS
+            timeout = TIMEOUT_SECONDS
 
             def handle(self) -> None:
                 with contextlib.suppress(OSError):
-                    nonce = self.rfile.read(wire.QUESTION_BYTES)
-                    if len(nonce) == wire.QUESTION_BYTES:
-                        self.wfile.write(wire.signed(watcher.report(), nonce, settings.secret))
+                    nonce = self.rfile.read(wire.NONCE_BYTES)
+                    if len(nonce) == wire.NONCE_BYTES:
+                        self.wfile.write(wire.sign_report(watcher.report(), nonce, settings.secret))
 
         with Server((self._config.address, WATCHER_PORT.default), Handler) as server:
             if settings.publisher == GDNSD:
-                _repeat(self._show_challenges, LOOK_SECONDS)
-            _repeat(self._look_at_proxy, LOOK_SECONDS)
+                _repeat(self._sync_challenges, CHECK_SECONDS)
+            _repeat(self._check_proxy, CHECK_SECONDS)
             for member in self._config.members:
                 if member.name != self._config.name:
-                    _repeat(partial(self._ask, member), LOOK_SECONDS)
+                    _repeat(partial(self._poll_peer, member), CHECK_SECONDS)
             for address in settings.fixed:
-                _repeat(partial(self._look_at, address), HANDSHAKE_SECONDS)
+                _repeat(partial(self._check_fixed_address, address), HANDSHAKE_SECONDS)
             for address in settings.edge_addresses:
-                _repeat(partial(self._look_at_edge, address), HANDSHAKE_SECONDS)
-            _repeat(self._decide, LOOK_SECONDS)
+                _repeat(partial(self._check_edge, address), HANDSHAKE_SECONDS)
+            _repeat(self._decide, CHECK_SECONDS)
             if settings.publisher:
                 _repeat(self._write, WRITE_SECONDS)
             server.serve_forever(poll_interval=60.0)
 
     def report(self) -> DnsFacts:
         """Compute a fresh report, so that an address that has just moved here appears without delay."""
-        schedule, local_challenges = self._pace, self._challenges[self._config.name]
+        schedule, local_challenges = self._schedule, self._challenges[self._config.name]
         return replace(
-            self._judged(),
+            self._current_facts(),
             written=schedule.written,
             failure=schedule.failure,
             challenges=local_challenges,
-            proofs=self._proofs,
+            proofs=self._tokens,
         )
 
-    def _judged(self) -> DnsFacts:
+    def _current_facts(self) -> DnsFacts:
         held: set[str] = set()
         with contextlib.suppress(OSError):
-            held = probes.on_interface(self._config.interface)
+            held = probes.interface_addresses(self._config.interface)
         with self._lock:
             for address in held.intersection(self._settings.moving):
-                self._judge.record_response(address, self._proxy_served)
-            return self._judge.decide(time.monotonic())
+                self._selector.record_response(address, self._proxy_served)
+            return self._selector.decide(time.monotonic())
 
-    def _look_at_proxy(self) -> None:
-        if probes.proxy_serves(Deadline(2 * PATIENCE_SECONDS)):
+    def _check_proxy(self) -> None:
+        if probes.is_proxy_serving(Deadline(2 * TIMEOUT_SECONDS)):
             self._proxy_served = time.monotonic()
 
-    def _look_at(self, address: str) -> None:
+    def _check_fixed_address(self, address: str) -> None:
         # A sole address is always published, so it needs no check.
-        if len(self._settings.addresses) == 1 or probes.shakes_hands(
-            address, self._config.domain.removeprefix("*."), Deadline(2 * PATIENCE_SECONDS)
+        if len(self._settings.addresses) == 1 or probes.accepts_tls(
+            address, self._config.domain.removeprefix("*."), Deadline(2 * TIMEOUT_SECONDS)
         ):
             with self._lock:
-                self._judge.record_response(address, time.monotonic())
+                self._selector.record_response(address, time.monotonic())
 
-    def _look_at_edge(self, address: str) -> None:
-        if probes.edge_serves(address, self._config.domain.removeprefix("*."), Deadline(2 * PATIENCE_SECONDS)):
+    def _check_edge(self, address: str) -> None:
+        if probes.is_edge_serving(address, self._config.domain.removeprefix("*."), Deadline(2 * TIMEOUT_SECONDS)):
             with self._lock:
-                self._judge.record_response(address, time.monotonic())
+                self._selector.record_response(address, time.monotonic())
 
-    def _ask(self, member: Member) -> None:
+    def _poll_peer(self, member: Member) -> None:
         requested_at = time.monotonic()
         try:
-            report = wire.ask_watcher(member.address, self._settings.secret, Deadline(PATIENCE_SECONDS))
+            report = wire.query_watcher(member.address, self._settings.secret, Deadline(TIMEOUT_SECONDS))
         except NoAnswer:
             self._challenges[member.name] = {}
-            if probes.listens(member.address, Deadline(PATIENCE_SECONDS / 2)):
+            if probes.is_listening(member.address, Deadline(TIMEOUT_SECONDS / 2)):
                 with self._lock:
-                    self._judge.mark_uncertain(time.monotonic())
+                    self._selector.mark_uncertain(time.monotonic())
             return
         self._challenges[member.name] = report.challenges
         with self._lock:
-            self._judge.record_report(member.name, report, requested_at)
+            self._selector.record_report(member.name, report, requested_at)
 
     def _decide(self) -> None:
         """Keep the selector running even while a publish hangs, and log changes."""
-        previous, current = self._decided, self._judged()
+        previous, current = self._decided, self._current_facts()
         self._decided = current
         if (current.answers, current.dead) != (previous.answers, previous.dead):
             log.info("answers: %s; dead: %s", " ".join(current.answers), " ".join(current.dead) or "none")
 
     def _write(self) -> None:
         # Decide again: this thread may be the first to run after the machine was suspended.
-        facts, uses_gdnsd = self._judged(), self._settings.publisher == GDNSD
+        facts, uses_gdnsd = self._current_facts(), self._settings.publisher == GDNSD
         if not (uses_gdnsd or facts.writes):
-            self._pace = publish.Pace()
-        elif self._pace.is_due(facts.answers, time.monotonic()):
+            self._schedule = publish.PublishSchedule()
+        elif self._schedule.is_due(facts.answers, time.monotonic()):
             failure = ""
             try:
                 publish.publish(self._settings, facts.answers)
             except (AgentError, OSError) as error:
                 failure = str(error)
                 log.warning("cannot publish: %s", failure)
-            if not failure and facts.answers != self._pace.written:
+            if not failure and facts.answers != self._schedule.written:
                 log.info("published: %s", " ".join(facts.answers))
-            self._pace.record_attempt(facts.answers, failure, time.monotonic())
+            self._schedule.record_attempt(facts.answers, failure, time.monotonic())
 
-    def _show_challenges(self) -> None:
-        self._challenges[self._config.name] = challenges.wanted_here()
+    def _sync_challenges(self) -> None:
+        self._challenges[self._config.name] = challenges.list_local()
         wanted = {
             token: name for node_challenges in self._challenges.values() for token, name in node_challenges.items()
         }
-        published = [token for token in self._proofs if token in wanted]
+        published = [token for token in self._tokens if token in wanted]
         # A failure is retried on the next pass, and reported by the node that ordered the certificate.
         with contextlib.suppress(AgentError):
             for token in wanted.keys() - published:
-                challenges.show(wanted[token], token)
+                challenges.add_to_gdnsd(wanted[token], token)
                 published.append(token)
-        self._proofs = tuple(published)
+        self._tokens = tuple(published)
 
 
 def _repeat(step: Callable[[], None], seconds: float) -> None:

@@ -19,29 +19,29 @@ from trivet.node.health.external import Deadline, NoAnswer, NotRunning, tcp_conn
 from trivet.node.services.dns.facts import DnsFacts
 from trivet.node.specs.dns import PORT, WATCHER_PORT
 
-QUESTION_BYTES = 33
-LARGEST_REPORT = 256 * 1024
+NONCE_BYTES = 33
+MAX_REPORT_BYTES = 256 * 1024
 _HEADER = struct.Struct("!2sHHHHH")
 """DNS message header: ID, flags, and the counts of question, answer, authority and additional records."""
 
 
-def signed(report: DnsFacts, question: bytes, secret: str) -> bytes:
+def sign_report(report: DnsFacts, nonce: bytes, secret: str) -> bytes:
     """Serialize and sign a report."""
     body = json.dumps(asdict(report)).encode()
-    return _signature(question, body, secret) + b" " + body
+    return _signature(nonce, body, secret) + b" " + body
 
 
-def _signature(question: bytes, body: bytes, secret: str) -> bytes:
-    return hmac.new(secret.encode(), question + body, "sha256").hexdigest().encode()
+def _signature(nonce: bytes, body: bytes, secret: str) -> bytes:
+    return hmac.new(secret.encode(), nonce + body, "sha256").hexdigest().encode()
 
 
-def ask_watcher(address: str, secret: str, deadline: Deadline, port: int = WATCHER_PORT.default) -> DnsFacts:
+def query_watcher(address: str, secret: str, deadline: Deadline, port: int = WATCHER_PORT.default) -> DnsFacts:
     """Fetch a watcher's report. Raise NoAnswer if there is no response or its signature is invalid."""
-    nonce, received = f"{os.urandom(QUESTION_BYTES // 2).hex()}\n".encode(), b""
+    nonce, received = f"{os.urandom(NONCE_BYTES // 2).hex()}\n".encode(), b""
     try:
         with tcp_connection(address, port, deadline) as connection:
             connection.sendall(nonce)
-            while len(received) < LARGEST_REPORT and (chunk := connection.recv(65536)):
+            while len(received) < MAX_REPORT_BYTES and (chunk := connection.recv(65536)):
                 received += chunk
                 connection.settimeout(deadline.call())
     except OSError as error:
@@ -53,7 +53,7 @@ def ask_watcher(address: str, secret: str, deadline: Deadline, port: int = WATCH
     return report
 
 
-def ask_server(address: str, name: str, deadline: Deadline) -> None:
+def query_name_server(address: str, name: str, deadline: Deadline) -> None:
     """Query a name server for a name's A records. Raise NoAnswer if it returns none."""
     labels = b"".join(bytes([len(label)]) + label for label in [*name.encode().split(b"."), b""])
     endpoint = f"{address}:{PORT.default}"

@@ -12,9 +12,9 @@ from typing import Any
 
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
-from trivet.node.services.acme.renew import show
+from trivet.node.services.acme.renew import install_certificate
 from trivet.node.services.cache import edges, wire
-from trivet.node.services.edge.relay import EdgeRelay, ask_node
+from trivet.node.services.edge.relay import EdgeRelay, request_node
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
@@ -36,7 +36,7 @@ def run_certificate(args: argparse.Namespace, _config: Mapping[str, Any]) -> dic
     deadline = time.monotonic() + args.wait
     while True:
         try:
-            pem = asyncio.run(ask_node("own", "CERTIFICATE", {"Proof": edges.proof()}))["pem"]
+            pem = asyncio.run(request_node("own", "CERTIFICATE", {"Proof": edges.link_token()}))["pem"]
         except wire.FAILURES as error:
             if time.monotonic() >= deadline:
                 raise AgentError(
@@ -45,4 +45,4 @@ def run_certificate(args: argparse.Namespace, _config: Mapping[str, Any]) -> dic
                 ) from error
             time.sleep(0.5)
         else:
-            return {"changed": show(pem)}
+            return {"changed": install_certificate(pem)}

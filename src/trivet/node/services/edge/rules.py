@@ -7,11 +7,11 @@ from collections.abc import Iterator
 
 from trivet.node.health.cluster import Cluster, Rules
 from trivet.node.health.findings import Finding, State
-from trivet.node.services.cache.facts import CacheFacts, edges_away
+from trivet.node.services.cache.facts import CacheFacts, describe_missing_edges
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    if reason := edges_away([facts.of(CacheFacts) for _, facts in cluster.members()]):
+    if reason := describe_missing_edges([facts.of(CacheFacts) for _, facts in cluster.members()]):
         yield Finding("edge", None, State.HEALTHY, reason, f"trivet cache status {cluster.expectation.argument}")
 
 

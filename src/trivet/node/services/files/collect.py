@@ -18,7 +18,7 @@ from pathlib import Path
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, run, unit_state
-from trivet.node.health.parallel import ASSEMBLY_SECONDS, together
+from trivet.node.health.parallel import ASSEMBLY_SECONDS, run_parallel
 from trivet.node.services.files.facts import BrickHeal, FilesFacts, Peer
 from trivet.node.specs.files import MOUNT, VOLUME
 
@@ -29,7 +29,7 @@ VOLUME_STORE = Path("/var/lib/glusterd/vols")
 CONNECTIONS = ".meta/graphs/active"
 """Where a GlusterFS mount exposes its translators. Those named ``…-client-…`` are its connections to bricks."""
 MARKS = ".trivet-health"
-YOUNGEST_MARK_SECONDS = 10.0
+MIN_MARK_AGE_SECONDS = 10.0
 """A newer mark is not replaced, because the other nodes are checked at about the same time and may not have seen it."""
 _LOCKED = ("another transaction is in progress", "locking failed")
 
@@ -45,15 +45,15 @@ def collect_without_heal(config: NodeConfig, deadline: Deadline) -> FilesFacts:
 
 def _collect(config: NodeConfig, deadline: Deadline, *, heal: bool) -> FilesFacts:
     if config.web_only:
-        return client_facts(together({"files: mount": lambda: mount_facts(config)}, deadline.left()))
+        return client_facts(run_parallel({"files: mount": lambda: mount_facts(config)}, deadline.left()))
     volume = config.terms[VOLUME]
-    status, replicas = volume_store(VOLUME_STORE / volume / "info")
+    status, replicas = read_volume_info(VOLUME_STORE / volume / "info")
     facts = FilesFacts(
         glusterd=unit_state(UNIT, deadline),
         volume_status=status,
         replicas=replicas,
-        brick_online=process_alive(brick_pids(volume), b"glusterfsd"),
-        self_heal_online=process_alive(RUN_DIRECTORY.glob("**/*shd.pid"), b"glusterfs"),
+        brick_online=is_process_alive(brick_pids(volume), b"glusterfsd"),
+        self_heal_online=is_process_alive(RUN_DIRECTORY.glob("**/*shd.pid"), b"glusterfs"),
         heal_asked=heal,
     )
     queries: dict[str, Callable[[], FilesFacts]] = {
@@ -63,19 +63,19 @@ def _collect(config: NodeConfig, deadline: Deadline, *, heal: bool) -> FilesFact
     if heal and replicas > 1:
         args = ("volume", "heal", volume, "info", "summary")
         queries["files: heal"] = lambda: FilesFacts(heal=parse_heal(gluster(args, deadline)))
-    return assembled(facts, together(queries, deadline.left() - ASSEMBLY_SECONDS))
+    return merge_results(facts, run_parallel(queries, deadline.left() - ASSEMBLY_SECONDS))
 
 
-def client_facts(answers: Mapping[str, FilesFacts | NoAnswer]) -> FilesFacts:
+def client_facts(results: Mapping[str, FilesFacts | NoAnswer]) -> FilesFacts:
     """Return the facts of a web node, which only mounts the volume. A timeout means that the mount is hung."""
-    mount = answers["files: mount"]
+    mount = results["files: mount"]
     return FilesFacts(mounted=True, mount_error=str(mount)) if isinstance(mount, NoAnswer) else mount
 
 
-def assembled(facts: FilesFacts, answers: Mapping[str, FilesFacts | NoAnswer]) -> FilesFacts:
+def merge_results(facts: FilesFacts, results: Mapping[str, FilesFacts | NoAnswer]) -> FilesFacts:
     """Merge the result or error of each query into the facts."""
-    peers, mount = answers["files: peers"], answers["files: mount"]
-    heal = answers.get("files: heal", FilesFacts())
+    peers, mount = results["files: peers"], results["files: mount"]
+    heal = results.get("files: heal", FilesFacts())
     if isinstance(peers, NoAnswer):
         facts = replace(facts, error=str(peers), down=facts.glusterd in ("inactive", "failed", "masked"))
     else:
@@ -97,19 +97,19 @@ def assembled(facts: FilesFacts, answers: Mapping[str, FilesFacts | NoAnswer]) -
     )
 
 
-def gluster(words: tuple[str, ...], deadline: Deadline) -> ElementTree.Element:
+def gluster(args: tuple[str, ...], deadline: Deadline) -> ElementTree.Element:
     """Run a gluster command, retrying while another transaction holds the lock. Raise NoAnswer if it fails."""
     while True:
-        output = run([GLUSTER, "--mode=script", "--timeout=3", *words, "--xml"], deadline)
+        output = run([GLUSTER, "--mode=script", "--timeout=3", *args, "--xml"], deadline)
         try:
             root = ElementTree.fromstring(output.stdout)
         except ElementTree.ParseError as error:
-            raise NoAnswer(f"gluster {' '.join(words)}: {output.complaint}") from error
+            raise NoAnswer(f"gluster {' '.join(args)}: {output.complaint}") from error
         if (root.findtext("opRet") or "0") == "0":
             return root
         message = root.findtext("opErrstr") or output.complaint
         if not message.lower().startswith(_LOCKED):
-            raise NoAnswer(f"gluster {' '.join(words)}: {message}")
+            raise NoAnswer(f"gluster {' '.join(args)}: {message}")
         time.sleep(min(0.3, deadline.call()))
 
 
@@ -125,7 +125,7 @@ def parse_peers(root: ElementTree.Element) -> tuple[Peer, ...]:
     )
 
 
-def volume_store(path: Path) -> tuple[str, int]:
+def read_volume_info(path: Path) -> tuple[str, int]:
     """Read the volume's status and replica count from glusterd's local store; ``("", 0)`` if there is no volume."""
     try:
         lines = path.read_text(encoding="utf-8", errors="replace").splitlines()
@@ -161,7 +161,7 @@ def brick_pids(volume: str) -> Iterator[Path]:
     return RUN_DIRECTORY.glob(f"vols/{volume}/*.pid")
 
 
-def process_alive(pid_files: Iterable[Path], program: bytes) -> bool:
+def is_process_alive(pid_files: Iterable[Path], program: bytes) -> bool:
     """Return whether any pid file names a running process of the program. Pid files survive a crash."""
     for pid_file in pid_files:
         try:
@@ -182,9 +182,9 @@ def mount_facts(config: NodeConfig) -> FilesFacts:
     marks = mount / MARKS
     try:
         marks.mkdir(mode=0o700, exist_ok=True)
-        written, previous = leave_mark(marks / config.name, round(time.time(), 3))
+        written, previous = write_mark(marks / config.name, round(time.time(), 3))
         read = {member.name: read_mark(marks / member.name) for member in config.members}
-        disconnected = bricks_unheard(mount, config.terms[VOLUME])
+        disconnected = disconnected_bricks(mount, config.terms[VOLUME])
     except OSError as error:
         return FilesFacts(mounted=True, mount_error=str(error))
     seen = {name: mark for name, mark in read.items() if mark is not None}
@@ -193,7 +193,7 @@ def mount_facts(config: NodeConfig) -> FilesFacts:
     )
 
 
-def bricks_unheard(mount: Path, volume: str) -> tuple[str, ...]:
+def disconnected_bricks(mount: Path, volume: str) -> tuple[str, ...]:
     """Return the addresses of bricks that are down, or hung for longer than ping-timeout, as seen by the mount.
 
     This reads the mount's metadata files and does not contact any brick.
@@ -208,7 +208,7 @@ def bricks_unheard(mount: Path, volume: str) -> tuple[str, ...]:
     )
 
 
-def leave_mark(path: Path, now: float) -> tuple[float | None, float | None]:
+def write_mark(path: Path, now: float) -> tuple[float | None, float | None]:
     """Write this node's timestamp mark. Return it and the earlier mark that every node must have seen by now.
 
     The earlier mark is two writes old, not one: a GlusterFS 10.3 client can briefly miss a write even 42 s later, and
@@ -216,8 +216,8 @@ def leave_mark(path: Path, now: float) -> tuple[float | None, float | None]:
 
     A mark younger than MIN_MARK_AGE_SECONDS is rewritten unchanged as a write test, and ``(None, None)`` is returned.
     """
-    marks = _marks(path)
-    is_recent = bool(marks) and 0 <= now - marks[0] < YOUNGEST_MARK_SECONDS
+    marks = _read_marks(path)
+    is_recent = bool(marks) and 0 <= now - marks[0] < MIN_MARK_AGE_SECONDS
     timestamps = marks if is_recent else (now, *marks[:1])
     # Write in place, without a rename, so that the other nodes keep reading the same file.
     with path.open("r+b" if path.exists() else "wb") as file:
@@ -229,10 +229,10 @@ def leave_mark(path: Path, now: float) -> tuple[float | None, float | None]:
 
 def read_mark(path: Path) -> float | None:
     """Return the latest timestamp in a mark file, or None."""
-    return next(iter(_marks(path)), None)
+    return next(iter(_read_marks(path)), None)
 
 
-def _marks(path: Path) -> tuple[float, ...]:
+def _read_marks(path: Path) -> tuple[float, ...]:
     """Return up to two timestamps from a mark file, newest first."""
     try:
         return tuple(map(float, path.read_text(encoding="ascii").split()[:2]))

@@ -41,10 +41,10 @@ def run_heal(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
         time.sleep(POLL_SECONDS)
 
 
-def pending_entries(answer: str) -> int | None:
+def pending_entries(output: str) -> int | None:
     """Count the entries that need healing on all bricks. Return None if a brick reports no count."""
     try:
-        bricks = ElementTree.fromstring(answer).findall("./healInfo/bricks/brick")
+        bricks = ElementTree.fromstring(output).findall("./healInfo/bricks/brick")
     except ElementTree.ParseError as error:
         raise AgentError(f"cannot parse gluster's output: {error}") from error
     counts = [brick.findtext("numberOfEntries", "") for brick in bricks]

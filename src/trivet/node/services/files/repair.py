@@ -11,12 +11,21 @@ from pathlib import Path
 from typing import Any
 
 from trivet.node.common.repair import Repair
-from trivet.node.common.symptom import DOWN_LOOKS, HUNG_LOOKS, OUTAGE_LOOKS, Remedy, Symptom, View, hung, stopped
+from trivet.node.common.symptom import (
+    DOWN_CHECKS,
+    HUNG_CHECKS,
+    OUTAGE_CHECKS,
+    RepairAction,
+    Symptom,
+    View,
+    hung,
+    stopped,
+)
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.files.collect import brick_pids
 from trivet.node.services.files.command import gluster
 from trivet.node.services.files.facts import FilesFacts
-from trivet.node.services.files.pulse import GLUSTERD_PID, pulse
+from trivet.node.services.files.liveness import GLUSTERD_PID, liveness_checks
 from trivet.node.specs.files import VOLUME
 
 START_BRICK = "start brick"
@@ -27,13 +36,13 @@ def symptoms(view: View) -> Iterator[Symptom]:
     files = view.own.of(FilesFacts)
     yield from stopped(view, "files", ("glusterd",))
     if view.state("glusterd") == "active":
-        yield from _daemon(view)
+        yield from _daemon_symptoms(view)
     yield from stopped(view, "files", ("trivet-shared",))
     error = files.mount_error if files.mounted else "it is not mounted"
     yield from hung(view, "files", ("trivet-shared",), error, lambda facts: facts.of(FilesFacts).writable)
 
 
-def _daemon(view: View) -> Iterator[Symptom]:
+def _daemon_symptoms(view: View) -> Iterator[Symptom]:
     """Check glusterd and the processes that it manages. Restarting glusterd is safe: its bricks keep running."""
     files = view.own.of(FilesFacts)
     if files.error is not None:
@@ -53,8 +62,8 @@ def _daemon(view: View) -> Iterator[Symptom]:
                 subject=subject,
                 problem="down",
                 reason=f"the local {subject} process is not running",
-                looks=DOWN_LOOKS,
-                remedy=Remedy(START_BRICK),
+                looks=DOWN_CHECKS,
+                remedy=RepairAction(START_BRICK),
             )
     # The heal report cannot show this, because it hangs when a brick does.
     if files.brick_online and view.config.address in files.bricks_unheard:
@@ -64,8 +73,8 @@ def _daemon(view: View) -> Iterator[Symptom]:
             subject="brick",
             problem="hangs",
             reason="the local brick is running but not responding",
-            looks=HUNG_LOOKS,
-            remedy=Remedy(RESTART_BRICK) if others_connected else None,
+            looks=HUNG_CHECKS,
+            remedy=RepairAction(RESTART_BRICK) if others_connected else None,
             alone=True,
         )
 
@@ -80,7 +89,7 @@ def _split_brain(view: View) -> Iterator[Symptom]:
             subject=volume,
             problem="split-brain",
             reason=f"files in split-brain: {count}",
-            looks=OUTAGE_LOOKS,
+            looks=OUTAGE_CHECKS,
             cluster_wide=True,
             next_command=f"ssh {view.config.address} gluster volume heal {volume} info split-brain",
         )
@@ -102,14 +111,14 @@ def _restart_brick(arguments: Sequence[str], config: NodeConfig, data: Mapping[s
     return f"killed the brick; {_start_brick(arguments, config, data)}"
 
 
-def _waits_for_others(view: View, unit: str) -> bool:
+def _is_waiting_for_peers(view: View, unit: str) -> bool:
     return unit == "trivet-shared" and not view.served_elsewhere(lambda facts: facts.of(FilesFacts).mounted)
 
 
 REPAIR = Repair(
     symptoms=symptoms,
     acts={START_BRICK: _start_brick, RESTART_BRICK: _restart_brick},
-    pulse=pulse,
-    waits_for_others=_waits_for_others,
+    pulse=liveness_checks,
+    waits_for_others=_is_waiting_for_peers,
     written_at_start=(GLUSTERD_PID,),
 )

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.node.health.cluster import Cluster, Rules, listed, times
+from trivet.node.health.cluster import Cluster, Rules, format_count, join_names
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.files.facts import FilesFacts
 from trivet.node.specs.files import MOUNT, VOLUME
@@ -15,32 +15,32 @@ SERVICE = "files"
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
     for node, facts in cluster.members():
-        if unreachable := cluster.silent(
+        if unreachable := cluster.unresponsive_finding(
             SERVICE, node, facts.of(FilesFacts), "glusterd", facts.of(FilesFacts).glusterd
         ):
             yield unreachable
         else:
-            yield from _of_pool(cluster, node, facts.of(FilesFacts))
-            yield from _of_processes(cluster, node, facts.of(FilesFacts))
-            yield from _of_mount(cluster, node, facts.of(FilesFacts))
+            yield from _check_pool(cluster, node, facts.of(FilesFacts))
+            yield from _check_processes(cluster, node, facts.of(FilesFacts))
+            yield from _check_mount(cluster, node, facts.of(FilesFacts))
     members = {name for name, _ in cluster.members()}
     for node, facts in cluster.machines():
         if node not in members:
-            yield from _of_client(cluster, node, facts.of(FilesFacts))
-    yield from _of_healing(cluster)
-    yield from _of_marks(cluster)
+            yield from _check_client(cluster, node, facts.of(FilesFacts))
+    yield from _check_healing(cluster)
+    yield from _check_write_marks(cluster)
 
 
-def _of_client(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Finding]:
+def _check_client(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Finding]:
     """Check a web node, which only mounts the volume."""
     if files.error is not None:
         command = cluster.logs(node, "trivet-shared")
         yield Finding(SERVICE, node, State.UNKNOWN, f"no response: {files.error}", command)
     else:
-        yield from _of_mount(cluster, node, files)
+        yield from _check_mount(cluster, node, files)
 
 
-def _of_pool(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Finding]:
+def _check_pool(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Finding]:
     command = cluster.on(node, "gluster peer status")
     expected = cluster.expectation.count - 1
     if len(files.peers) != expected:
@@ -48,15 +48,15 @@ def _of_pool(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Finding
         yield Finding(SERVICE, node, State.BROKEN, reason, command)
     not_joined = [peer.name for peer in files.peers if peer.state not in ("", "Peer in Cluster")]
     if not_joined:
-        reason = f"has peers that are not in state 'Peer in Cluster': {listed(not_joined)}"
+        reason = f"has peers that are not in state 'Peer in Cluster': {join_names(not_joined)}"
         yield Finding(SERVICE, node, State.BROKEN, reason, command)
     lost = frozenset(cluster.expectation.node_at(peer.name) or peer.name for peer in files.peers if not peer.connected)
     if lost:
-        reason = f"is not connected to {listed(lost)}"
+        reason = f"is not connected to {join_names(lost)}"
         yield Finding(SERVICE, node, cluster.absence(SERVICE, lost, frozenset()), reason, command)
 
 
-def _of_processes(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Finding]:
+def _check_processes(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Finding]:
     volume = cluster.terms[VOLUME]
     if finding := cluster.unit(SERVICE, node, "glusterd", files.glusterd):
         yield finding
@@ -73,7 +73,7 @@ def _of_processes(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Fi
         yield Finding(SERVICE, node, State.BROKEN, "its self-heal daemon is offline", command)
 
 
-def _of_mount(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Finding]:
+def _check_mount(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Finding]:
     mount, volume = cluster.terms[MOUNT], cluster.terms[VOLUME]
     if not files.mounted:
         command = cluster.on(node, f"mount {mount}")
@@ -84,12 +84,12 @@ def _of_mount(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Findin
     # Available even without the heal report, which hangs when a brick does.
     lost = frozenset(cluster.expectation.node_at(address) or address for address in files.bricks_unheard)
     if lost:
-        reason = f"its mount is disconnected from the brick on {listed(lost)}"
+        reason = f"its mount is disconnected from the brick on {join_names(lost)}"
         command = cluster.on(node, f"gluster volume status {volume}")
         yield Finding(SERVICE, node, cluster.absence(SERVICE, lost, frozenset()), reason, command)
 
 
-def _of_healing(cluster: Cluster) -> Iterator[Finding]:
+def _check_healing(cluster: Cluster) -> Iterator[Finding]:
     volume = cluster.terms[VOLUME]
     if cluster.expectation.count == 1:
         return
@@ -114,7 +114,7 @@ def _of_healing(cluster: Cluster) -> Iterator[Finding]:
             if not brick.connected
         )
         if lost:
-            reason = f"cannot reach the brick on {listed(lost)}"
+            reason = f"cannot reach the brick on {join_names(lost)}"
             yield Finding(SERVICE, node, cluster.absence(SERVICE, lost, frozenset()), reason, command)
         if len(files.heal) != cluster.expectation.count:
             reason = f"sees {len(files.heal)} of {cluster.expectation.count} bricks"
@@ -122,27 +122,27 @@ def _of_healing(cluster: Cluster) -> Iterator[Finding]:
         for brick in files.heal:
             pending[brick.brick] = max(pending.get(brick.brick, 0), brick.pending or 0)
             split[brick.brick] = max(split.get(brick.brick, 0), brick.split_brain or 0)
-    yield from _of_counts(cluster, pending, split)
+    yield from _check_heal_counts(cluster, pending, split)
 
 
-def _of_counts(cluster: Cluster, pending: dict[str, int], split: dict[str, int]) -> Iterator[Finding]:
+def _check_heal_counts(cluster: Cluster, pending: dict[str, int], split: dict[str, int]) -> Iterator[Finding]:
     volume = cluster.terms[VOLUME]
     node = next((name for name, _ in cluster.members()), None)
     if node is None:
         return
     if sum(split.values()):
         # The bricks count the same files, so the maximum is more accurate than the sum.
-        reason = f"{times(max(split.values()), 'file')} in split-brain"
+        reason = f"{format_count(max(split.values()), 'file')} in split-brain"
         command = cluster.on(node, f"gluster volume heal {volume} info split-brain")
         yield Finding(SERVICE, None, State.BROKEN, reason, command)
     if sum(pending.values()):
-        bricks = listed([brick.partition(":")[0] for brick, count in pending.items() if count])
-        reason = f"{times(max(pending.values()), 'file')} to heal (reported by {bricks})"
+        bricks = join_names([brick.partition(":")[0] for brick, count in pending.items() if count])
+        reason = f"{format_count(max(pending.values()), 'file')} to heal (reported by {bricks})"
         command = cluster.on(node, f"gluster volume heal {volume} info summary")
         yield Finding(SERVICE, None, State.BUSY, reason, command)
 
 
-def _of_marks(cluster: Cluster) -> Iterator[Finding]:
+def _check_write_marks(cluster: Cluster) -> Iterator[Finding]:
     """Check that each member's earlier write mark is visible on all other machines."""
     mount = cluster.terms[MOUNT]
     # Web nodes only act as readers here; their own marks are not checked.
@@ -161,7 +161,7 @@ def _of_marks(cluster: Cluster) -> Iterator[Finding]:
             if node != writer and other.seen.get(writer, float("-inf")) < previous
         ]
         if stale_readers:
-            reason = f"a write from {writer} is not visible on {listed(stale_readers)}"
+            reason = f"a write from {writer} is not visible on {join_names(stale_readers)}"
             command = cluster.on(stale_readers[0], f"findmnt {mount}")
             yield Finding(SERVICE, None, State.BROKEN, reason, command)
 

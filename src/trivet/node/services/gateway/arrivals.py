@@ -8,14 +8,14 @@ import io
 from typing import Any
 
 from trivet.node.health.config import HAPROXY_SOCKET, NodeConfig
-from trivet.node.health.external import Deadline, NoAnswer, NotRunning, unix_dialogue
+from trivet.node.health.external import Deadline, NoAnswer, NotRunning, unix_request
 from trivet.node.services.proxy.collect import collect
 from trivet.node.specs.gateway import BALANCER_PORTS
 
 SECONDS = 5.0
 
 
-def arrivals(config: NodeConfig) -> dict[str, Any]:
+def balancer_statistics(config: NodeConfig) -> dict[str, Any]:
     """Return the counters of the current HAProxy worker. A reload resets them.
 
     Returns:
@@ -28,19 +28,19 @@ def arrivals(config: NodeConfig) -> dict[str, Any]:
     deadline = Deadline(SECONDS)
     try:
         checked = collect(config, deadline).checked_seconds
-        response = unix_dialogue(HAPROXY_SOCKET, "show stat public 8 -1\n", deadline)
+        response = unix_request(HAPROXY_SOCKET, "show stat public 8 -1\n", deadline)
     except NotRunning:
         return {"running": False, "arrived": {}, "checked_seconds": None}
     return {"running": True, "arrived": parse_listeners(response), "checked_seconds": checked}
 
 
-def parse_listeners(answer: str) -> dict[str, int]:
+def parse_listeners(response: str) -> dict[str, int]:
     """Parse the connection counts of the listeners ``balancer_80`` and ``balancer_443`` from ``show stat``.
 
     Raises:
         NoAnswer: A listener is missing, which must not be mistaken for zero connections.
     """
-    rows = {row["svname"]: row for row in csv.DictReader(io.StringIO(answer.removeprefix("# ").strip()))}
+    rows = {row["svname"]: row for row in csv.DictReader(io.StringIO(response.removeprefix("# ").strip()))}
     try:
         listeners = {str(port): rows[f"balancer_{port}"] for port in BALANCER_PORTS}
     except KeyError as error:

@@ -5,14 +5,14 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from trivet.node.health.cluster import utc
+from trivet.node.health.cluster import format_utc
 from trivet.node.services.acme.facts import RETRY
 from trivet.node.services.proxy.facts import Certificate
 
 DAY_SECONDS = 86400
 
 
-class Ending(NamedTuple):
+class ExpiryWarning(NamedTuple):
     """A certificate that has expired or expires soon."""
 
     over: bool
@@ -21,7 +21,9 @@ class Ending(NamedTuple):
     """The command to run, with the placeholder ``{environment}``."""
 
 
-def ending(certificate: Certificate | None, now: float, days: int, *, by_acme: bool = False) -> Ending | None:
+def check_expiry(
+    certificate: Certificate | None, now: float, days: int, *, by_acme: bool = False
+) -> ExpiryWarning | None:
     """Return a warning if the certificate has expired or expires within ``days``.
 
     Args:
@@ -36,6 +38,8 @@ def ending(certificate: Certificate | None, now: float, days: int, *, by_acme: b
         command = f"on each node: {RETRY}"
     elif not certificate.self_signed:
         command = f"set haproxy_certificate to a new certificate, then: {command}"
-    return Ending(
-        expired, f"the HTTPS certificate {'expired' if expired else 'expires'} on {utc(certificate.ends)}", command
+    return ExpiryWarning(
+        expired,
+        f"the HTTPS certificate {'expired' if expired else 'expires'} on {format_utc(certificate.ends)}",
+        command,
     )

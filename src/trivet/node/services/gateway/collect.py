@@ -8,29 +8,29 @@ import time
 from pathlib import Path
 
 from trivet.node.health.collector import Collect
-from trivet.node.health.config import FIREWALL_TABLE, GATEWAY_DIRECTORY, HANDOVER_TABLE, KEEPALIVED_ALIVE, NodeConfig
+from trivet.node.health.config import FIREWALL_TABLE, GATEWAY_DIRECTORY, KEEPALIVED_ALIVE, SWITCHOVER_TABLE, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, run, unit_state
 from trivet.node.health.facts import Flag
-from trivet.node.health.flags import flag_of
+from trivet.node.health.flags import parse_flag
 from trivet.node.services.gateway.facts import GatewayFacts
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> GatewayFacts:
-    flags = handover_flags(GATEWAY_DIRECTORY / "handover.json")
+    flags = read_switchover_flags(GATEWAY_DIRECTORY / "handover.json")
     tables = nftables_tables(deadline)
     return GatewayFacts(
         held=held_addresses(config, deadline),
         keepalived=unit_state("keepalived.service", deadline),
         haproxy=unit_state("haproxy.service", deadline),
-        handover=HANDOVER_TABLE in tables,
+        handover=SWITCHOVER_TABLE in tables,
         firewall=FIREWALL_TABLE in tables,
         forwards=flags["forwards"],
         releases=flags["releases"],
-        keepalived_silent=age(KEEPALIVED_ALIVE),
+        keepalived_silent=file_age(KEEPALIVED_ALIVE),
     )
 
 
-def age(path: Path) -> float | None:
+def file_age(path: Path) -> float | None:
     """Return the seconds since a file was modified, or None if it is missing."""
     try:
         return round(max(0.0, time.time() - path.stat().st_mtime), 1)
@@ -46,11 +46,11 @@ def held_addresses(config: NodeConfig, deadline: Deadline) -> tuple[str, ...]:
     output = run(["ip", "-j", "addr", "show", "dev", config.interface], deadline)
     if output.code != 0:
         raise NoAnswer(f"ip addr: {output.complaint}")
-    present = addresses_of(output.stdout)
+    present = parse_addresses(output.stdout)
     return tuple(address for address in config.gateways if address in present)
 
 
-def addresses_of(listing: str) -> frozenset[str]:
+def parse_addresses(listing: str) -> frozenset[str]:
     """Parse the addresses in the output of ``ip -j addr``."""
     return frozenset(
         address["local"] for link in json.loads(listing) for address in link.get("addr_info", ()) if "local" in address
@@ -64,7 +64,7 @@ def nftables_tables(deadline: Deadline) -> frozenset[tuple[str, ...]]:
     return frozenset(tuple(line.split()[1:]) for line in output.stdout.splitlines() if line.startswith("table "))
 
 
-def handover_flags(path: Path) -> dict[str, dict[str, Flag]]:
+def read_switchover_flags(path: Path) -> dict[str, dict[str, Flag]]:
     """Read the active forwards and releases by address. The file exists only while there are any."""
     try:
         state = json.loads(path.read_text(encoding="utf-8"))
@@ -73,7 +73,7 @@ def handover_flags(path: Path) -> dict[str, dict[str, Flag]]:
     except ValueError as error:
         raise NoAnswer(f"cannot parse {path}: {error}") from error
     return {
-        kind: {address: flag_of(record) for address, record in state.get(kind, {}).items()}
+        kind: {address: parse_flag(record) for address, record in state.get(kind, {}).items()}
         for kind in ("forwards", "releases")
     }
 

@@ -54,7 +54,7 @@ from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import GATEWAY_DIRECTORY, NodeConfig
 from trivet.node.health.external import NoAnswer
-from trivet.node.services.gateway.arrivals import arrivals
+from trivet.node.services.gateway.arrivals import balancer_statistics
 from trivet.node.specs.gateway import BALANCER, BALANCER_PORTS, MODE
 
 DIRECTORY = GATEWAY_DIRECTORY
@@ -184,7 +184,7 @@ def run_balancer(args: argparse.Namespace, config: Config) -> Record:
     count = partial(live_connections, "0.0.0.0/0", tuple(BALANCER_PORTS.values()))
     open_connections = 0 if wait_for(lambda: not count(), args.wait, poll=0.1) else count()
     try:
-        return {**arrivals(node), "connections": open_connections}
+        return {**balancer_statistics(node), "connections": open_connections}
     except NoAnswer as error:
         raise GatewayError(f"cannot read the balancer's connections from HAProxy: {error}") from error
 

@@ -9,11 +9,11 @@ from trivet.node.health.config import NodeConfig
 from trivet.node.specs.gateway import BALANCER, MODE
 
 
-def refuse_addresses(node: NodeConfig) -> None:
+def require_balancer(node: NodeConfig) -> None:
     if node.terms[MODE] != BALANCER:
         raise AgentError(
             f"{node.label} has no balancer to drain from: move the addresses that `trivet-agent gateway held` lists"
         )
 
 
-DRAIN = Drain(refuse_addresses)
+DRAIN = Drain(require_balancer)

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from trivet.node.health.facts import Flag, ServiceFacts
 
-KEEPALIVED_SILENCE_SECONDS = 10.0
+KEEPALIVED_TIMEOUT_SECONDS = 10.0
 """keepalived counts as hung after this time without a heartbeat. It sends one every three seconds."""
 
 
@@ -36,7 +36,7 @@ class GatewayFacts(ServiceFacts):
     @property
     def keepalived_error(self) -> str | None:
         """An error if keepalived is running but hung. It then keeps addresses that another node has taken over."""
-        if self.keepalived != "active" or (self.keepalived_silent or 0.0) <= KEEPALIVED_SILENCE_SECONDS:
+        if self.keepalived != "active" or (self.keepalived_silent or 0.0) <= KEEPALIVED_TIMEOUT_SECONDS:
             return None
         return f"no answer in {self.keepalived_silent:.0f} s"
 

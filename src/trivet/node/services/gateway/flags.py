@@ -6,19 +6,19 @@ from __future__ import annotations
 import time
 from functools import partial
 
-from trivet.node.common.listed_flags import Config, FlagKind, Listed
+from trivet.node.common.listed_flags import Config, FlagKind, ListedFlag
 from trivet.node.services.gateway import command
 
 
-def look_handover(records: str, kind: str, what: str, _config: Config) -> list[Listed]:
+def list_switchover_flags(records: str, kind: str, description: str, _config: Config) -> list[ListedFlag]:
     return [
-        Listed(
+        ListedFlag(
             kind=kind,
             subject=address,
             owner=str(record["owner"]),
             since=record["since"],
             expires=record["expires"],
-            what=what.format(address, record.get("next")),
+            what=description.format(address, record.get("next")),
             ending=bool(record.get("retained")) and record["expires"] > time.time(),
         )
         for address, record in command.read_state()[records].items()
@@ -32,10 +32,10 @@ def undo_release(address: str, config: Config) -> str:
 
 FLAGS = {
     "forward": FlagKind(
-        partial(look_handover, "forwards", "forward", "new connections to {0} are forwarded to {1}"),
+        partial(list_switchover_flags, "forwards", "forward", "new connections to {0} are forwarded to {1}"),
         command.end_forward,
     ),
     "release": FlagKind(
-        partial(look_handover, "releases", "release", "this node is not eligible for {0}"), undo_release
+        partial(list_switchover_flags, "releases", "release", "this node is not eligible for {0}"), undo_release
     ),
 }

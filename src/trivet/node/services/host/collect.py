@@ -31,7 +31,7 @@ from trivet.node.health.config import (
 )
 from trivet.node.health.external import Deadline, run, unit_state
 from trivet.node.health.facts import Disk, Drain, Flag, HostFacts, LeaseMode, Pending, Vote
-from trivet.node.health.flags import flag_of
+from trivet.node.health.flags import parse_flag
 from trivet.node.services.host import mail_queue, restarts
 from trivet.node.services.web.collect import php_fpm_state
 from trivet.node.specs.host import KEY_EXPIRY_COMMENT, SOURCES_DIRECTORY
@@ -61,17 +61,17 @@ def collect(config: NodeConfig, deadline: Deadline) -> HostFacts:
         memory_mib=memory["MemTotal"],
         memory_available_mib=memory["MemAvailable"],
         disks=disks(config.written_directories),
-        package_lock=any(locked(path) for path in PACKAGE_LOCKS),
+        package_lock=any(is_locked(path) for path in PACKAGE_LOCKS),
         failed_units=tuple(sorted(unit for unit, state in deadline.units().items() if state == "failed")),
         uptime_seconds=float(Path("/proc/uptime").read_text(encoding="ascii").split()[0]),
         kernel=os.uname().release,
-        pending=pending(PENDING_DIRECTORIES),
-        drains={name: drain_of(flag) for name, flag in flags(DRAIN_DIRECTORY).items()},
-        disabled_units={name: flag_of(flag) for name, flag in flags(DISABLED_UNITS_DIRECTORY).items()},
-        vote=vote(_content(LEASE_FILE), now),
-        pause=in_force(_content(PAUSE_DIRECTORY / PAUSE_FLAG), now),
-        announced=in_force(_content(ANNOUNCED_DIRECTORY / ANNOUNCED_FLAG), now),
-        units=states(config.units, deadline),
+        pending=read_pending_markers(PENDING_DIRECTORIES),
+        drains={name: parse_drain(flag) for name, flag in read_flags(DRAIN_DIRECTORY).items()},
+        disabled_units={name: parse_flag(flag) for name, flag in read_flags(DISABLED_UNITS_DIRECTORY).items()},
+        vote=parse_vote(_read_flag_file(LEASE_FILE), now),
+        pause=parse_active_flag(_read_flag_file(PAUSE_DIRECTORY / PAUSE_FLAG), now),
+        announced=parse_active_flag(_read_flag_file(ANNOUNCED_DIRECTORY / ANNOUNCED_FLAG), now),
+        units=unit_states(config.units, deadline),
         mail_waiting=(mail_waiting := mail_queue.count_deferred(mail_queue.DEFERRED)),
         mail_waiting_since=mail_queue.oldest_deferred(deadline) if mail_waiting else None,
         mail_bounced=mail_queue.count_bounced(deadline) if mail_queue.DEFERRED.is_dir() else 0,
@@ -93,7 +93,7 @@ def key_expiries(directory: Path) -> dict[str, float]:
     return expiries
 
 
-def states(units: Iterable[str], deadline: Deadline) -> dict[str, str]:
+def unit_states(units: Iterable[str], deadline: Deadline) -> dict[str, str]:
     loaded = deadline.units()
     return {
         unit: php_fpm_state(loaded) if unit == "php-fpm" else unit_state(f"{unit}.service", deadline) for unit in units
@@ -130,7 +130,7 @@ def disk(path: Path) -> Disk:
     )
 
 
-def locked(path: Path) -> bool:
+def is_locked(path: Path) -> bool:
     """Return whether a process has locked the file. Use F_GETLK, because taking the lock could make apt fail."""
     try:
         with path.open("rb") as file:
@@ -156,24 +156,24 @@ def parse_tracking(text: str) -> tuple[str | None, float | None]:
     return row[_CHRONY_SOURCE], float(row[_CHRONY_OFFSET])
 
 
-def flags(directory: Path) -> dict[str, Any]:
+def read_flags(directory: Path) -> dict[str, Any]:
     """Read the flag files in a directory, by name. A file that is not JSON also counts as a flag."""
     if not directory.is_dir():
         return {}
     # Names with a dot are temporary files.
     paths = (path for path in directory.iterdir() if "." not in path.name)
-    return {path.name: content for path in sorted(paths) if (content := _content(path)) is not None}
+    return {path.name: content for path in sorted(paths) if (content := _read_flag_file(path)) is not None}
 
 
-def pending(directories: Mapping[str, Path]) -> tuple[Pending, ...]:
+def read_pending_markers(directories: Mapping[str, Path]) -> tuple[Pending, ...]:
     return tuple(
-        Pending(service=service, kind=kind, reason=_reason(mark), since=flag_of(mark).since)
+        Pending(service=service, kind=kind, reason=_reason(mark), since=parse_flag(mark).since)
         for kind, directory in directories.items()
-        for service, mark in flags(directory).items()
+        for service, mark in read_flags(directory).items()
     )
 
 
-def _content(path: Path) -> Any:
+def _read_flag_file(path: Path) -> Any:
     try:
         text = path.read_text(encoding="utf-8", errors="replace")
     except OSError:
@@ -190,19 +190,19 @@ def _reason(content: Any) -> str:
     return str(content)
 
 
-def drain_of(content: Any) -> Drain:
-    return Drain(**asdict(flag_of(content)), reason=_reason(content))
+def parse_drain(content: Any) -> Drain:
+    return Drain(**asdict(parse_flag(content)), reason=_reason(content))
 
 
-def in_force(content: Any, now: float) -> Flag | None:
+def parse_active_flag(content: Any, now: float) -> Flag | None:
     """Parse a flag, and return None if it has expired."""
-    flag = flag_of(content)
+    flag = parse_flag(content)
     return None if flag.expires is None or flag.expires <= now else flag
 
 
-def vote(content: Any, now: float) -> Vote | None:
+def parse_vote(content: Any, now: float) -> Vote | None:
     """Parse the lease file's content, and return None if the vote has expired."""
-    flag = in_force(content, now)
+    flag = parse_active_flag(content, now)
     if flag is None:
         return None
     mode = str(content.get("mode", LeaseMode.HANDS_OFF))

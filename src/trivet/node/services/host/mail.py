@@ -38,23 +38,23 @@ def run_test(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
     if not ADDRESS.fullmatch(args.to):
         raise AgentError(f"{args.to!r} is not a valid e-mail address")
     started, name = time.time(), config.get("name") or "this machine"
-    transcript = hand_over(
+    transcript = send_mail(
         args.to, f"To: {args.to}\nSubject: Test from {name}\n\nThe shop can send mail from {name}.\n"
     )
     queued = QUEUED.search(transcript)
     if queued is None:
         # A relay on this machine accepted the message directly.
-        return {"state": "taken", "relay": "", "said": _last_answer(transcript)}
+        return {"state": "taken", "relay": "", "said": _last_reply(transcript)}
     while True:
         argv = ["journalctl", "--quiet", "--output=cat", "--identifier=postfix/smtp", f"--since=@{int(started)}"]
-        if status := fate(queued[1], run_command(argv, SEND_SECONDS).stdout):
+        if status := delivery_status(queued[1], run_command(argv, SEND_SECONDS).stdout):
             return status
         if time.time() - started > args.wait:
             return {"state": "waits", "relay": "", "said": f"the relay did not respond within {args.wait:.0f} s"}
         time.sleep(POLL_SECONDS)
 
 
-def fate(queue_id: str, log: str) -> dict[str, str] | None:
+def delivery_status(queue_id: str, log: str) -> dict[str, str] | None:
     """Return a message's delivery status from the log of Postfix's SMTP client, or None if it has none yet."""
     pattern = rf"^{queue_id}: to=.*?, relay=([^,]*), .*\bstatus=(\w+) \((.*)\)$"
     matches = re.findall(pattern, log, re.MULTILINE)
@@ -64,7 +64,7 @@ def fate(queue_id: str, log: str) -> dict[str, str] | None:
     return {"state": STATES.get(status, status), "relay": "" if relay == "none" else relay, "said": reply}
 
 
-def hand_over(to: str, message: str) -> str:
+def send_mail(to: str, message: str) -> str:
     """Send a message the way the application does, and return the SMTP transcript.
 
     Raises:
@@ -94,7 +94,7 @@ def hand_over(to: str, message: str) -> str:
     return result.stdout
 
 
-def _last_answer(said: str) -> str:
+def _last_reply(transcript: str) -> str:
     """Return the server's last 250 reply, which acknowledges the message."""
-    replies = re.findall(r"(?m)^<-- (250 .*)$", said)
+    replies = re.findall(r"(?m)^<-- (250 .*)$", transcript)
     return replies[-1] if replies else ""

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from trivet.node.health.cluster import utc
+from trivet.node.health.cluster import format_utc
 from trivet.node.health.facts import HostFacts
 from trivet.node.services.host.mail_queue import BOUNCE_HOURS
 
@@ -35,6 +35,6 @@ def mail_problems(host: HostFacts) -> Iterator[MailProblem]:
         reason = f"messages queued for the mail relay: {host.mail_waiting}"
         since = host.mail_waiting_since
         if since is not None and host.clock - since > DELAY_SECONDS:
-            yield MailProblem("delayed", f"{reason}, the oldest since {utc(since)}", "postqueue -p", alerts=True)
+            yield MailProblem("delayed", f"{reason}, the oldest since {format_utc(since)}", "postqueue -p", alerts=True)
         else:
             yield MailProblem("delayed", reason, "postqueue -p", alerts=False)

@@ -26,7 +26,7 @@ def count_deferred(queue: Path) -> int:
 def oldest_deferred(deadline: Deadline) -> float | None:
     """Return the arrival time of the oldest deferred message, in epoch seconds."""
     with contextlib.suppress(NoAnswer, ValueError, KeyError):
-        messages = map(json.loads, run(["postqueue", "-j"], _short(deadline)).stdout.splitlines())
+        messages = map(json.loads, run(["postqueue", "-j"], _short_deadline(deadline)).stdout.splitlines())
         return min((float(item["arrival_time"]) for item in messages if item["queue_name"] == "deferred"), default=None)
     return None
 
@@ -36,7 +36,7 @@ def count_bounced(deadline: Deadline) -> int:
     sources = [f"--identifier=postfix/{name}" for name in ("smtp", "error", "qmgr", "bounce")]
     options = ["--quiet", "--output=cat", f"--since=-{BOUNCE_HOURS}h", f"--grep={_LOST}|{_NOTICE}"]
     with contextlib.suppress(NoAnswer):
-        return len(lost_messages(run(["journalctl", *options, *sources], _short(deadline)).stdout))
+        return len(lost_messages(run(["journalctl", *options, *sources], _short_deadline(deadline)).stdout))
     return 0
 
 
@@ -46,5 +46,5 @@ def lost_messages(log: str) -> set[str]:
     return set(lost) - set(re.findall(rf"(?m)^\w+: {_NOTICE}(\w+)", log))
 
 
-def _short(deadline: Deadline) -> Deadline:
+def _short_deadline(deadline: Deadline) -> Deadline:
     return Deadline(min(QUERY_SECONDS, deadline.left() / 2))

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from trivet.node.common.repair import Repair
-from trivet.node.common.symptom import DISTURBED_LOOKS, Symptom, View
+from trivet.node.common.symptom import TRANSIENT_CHECKS, Symptom, View
 from trivet.node.services.host.mail_problems import mail_problems
 
 
@@ -29,7 +29,7 @@ def symptoms(view: View) -> Iterator[Symptom]:
                 subject=member.name,
                 problem="not heard",
                 reason=f"the healer of {member.name} is not responding: it is stopped, or the node is unreachable",
-                looks=DISTURBED_LOOKS,
+                looks=TRANSIENT_CHECKS,
                 cluster_wide=True,
                 next_command=f"ssh {member.address} systemctl status trivet-heal",
             )

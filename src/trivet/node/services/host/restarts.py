@@ -12,19 +12,19 @@ from collections.abc import Iterable, Iterator, Mapping
 from time import monotonic
 
 from trivet.node.health.external import Deadline, NoAnswer, run
-from trivet.node.health.flaps import FEWEST_FALLS, WINDOW_SECONDS
+from trivet.node.health.flaps import MIN_RESTARTS, WINDOW_SECONDS
 from trivet.node.specs.web import PHP_FPM_UNIT
 
 RESTART_SCHEDULED = "5eb03494b6584870a536b337290809b3"
 """The id of systemd's restart message (``sd-messages.h``: SD_MESSAGE_UNIT_RESTART_SCHEDULED)."""
-SECONDS = 2.0
+TIMEOUT_SECONDS = 2.0
 """The timeout for the whole query. On an overloaded machine every program takes seconds."""
 _SPARE_SECONDS = 0.3
 """The time reserved for the caller."""
 _PROPERTIES = "Id,NRestarts,InactiveExitTimestampMonotonic"
 
 
-def collect(units: Iterable[str], loaded: Mapping[str, str], left_seconds: float) -> dict[str, tuple[float, ...]]:
+def collect(units: Iterable[str], loaded: Mapping[str, str], remaining_seconds: float) -> dict[str, tuple[float, ...]]:
     """Return the times (epoch seconds) of recent automatic restarts, for each unit that had any.
 
     Return nothing if systemd or the journal times out, which must not make the host's state unknown.
@@ -33,11 +33,13 @@ def collect(units: Iterable[str], loaded: Mapping[str, str], left_seconds: float
         loaded: The units that systemd has loaded.
         remaining_seconds: The time until the caller's deadline.
     """
-    deadline = Deadline(min(SECONDS, left_seconds - _SPARE_SECONDS))
+    deadline = Deadline(min(TIMEOUT_SECONDS, remaining_seconds - _SPARE_SECONDS))
     try:
         names = full_names(units, loaded)
-        if restarted := fallen_lately(_shown(names, deadline), monotonic()):
-            return starts({name: names[name] for name in restarted}, _scheduled(restarted, deadline))
+        if restarted := recently_restarted(_show_properties(names, deadline), monotonic()):
+            return parse_restart_times(
+                {name: names[name] for name in restarted}, _read_restart_log(restarted, deadline)
+            )
     except NoAnswer:
         pass
     return {}
@@ -49,23 +51,23 @@ def full_names(units: Iterable[str], loaded: Mapping[str, str]) -> dict[str, str
     return versions | {f"{unit}.service": unit for unit in units if unit != "php-fpm"}
 
 
-def fallen_lately(shown: str, now: float) -> list[str]:
+def recently_restarted(output: str, now: float) -> list[str]:
     """Return the units with repeated automatic restarts, the last of them within the window.
 
     Args:
         output: The output of ``systemctl show``: blocks of properties, separated by blank lines.
         now: The monotonic clock, which systemd uses too.
     """
-    blocks = (dict(line.split("=", 1) for line in block.splitlines() if "=" in line) for block in shown.split("\n\n"))
+    blocks = (dict(line.split("=", 1) for line in block.splitlines() if "=" in line) for block in output.split("\n\n"))
     return [
         block["Id"]
         for block in blocks
-        if int(block.get("NRestarts") or 0) >= FEWEST_FALLS
+        if int(block.get("NRestarts") or 0) >= MIN_RESTARTS
         and now - int(block.get("InactiveExitTimestampMonotonic") or 0) / 1e6 <= WINDOW_SECONDS
     ]
 
 
-def starts(names: Mapping[str, str], lines: str) -> dict[str, tuple[float, ...]]:
+def parse_restart_times(names: Mapping[str, str], lines: str) -> dict[str, tuple[float, ...]]:
     """Parse journal lines (``--output=json``) into restart times by unit."""
     times: dict[str, list[float]] = {}
     for unit, timestamp in _entries(lines):
@@ -83,11 +85,11 @@ def _entries(lines: str) -> Iterator[tuple[str, float]]:
             continue
 
 
-def _shown(names: Iterable[str], deadline: Deadline) -> str:
+def _show_properties(names: Iterable[str], deadline: Deadline) -> str:
     return run(["systemctl", "show", f"--property={_PROPERTIES}", "--", *names], deadline).stdout
 
 
-def _scheduled(names: Iterable[str], deadline: Deadline) -> str:
+def _read_restart_log(names: Iterable[str], deadline: Deadline) -> str:
     matches = [f"MESSAGE_ID={RESTART_SCHEDULED}", *(f"UNIT={name}" for name in names)]
     since = f"--since=-{WINDOW_SECONDS:.0f}s"
     command = ["journalctl", "--quiet", "--boot", since, "--output=json", "--output-fields=UNIT", *matches]

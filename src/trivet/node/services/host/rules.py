@@ -7,12 +7,12 @@ import time
 from collections.abc import Iterator
 from itertools import combinations
 
-from trivet.node.health.cluster import Cluster, Rules, listed, utc
+from trivet.node.health.cluster import Cluster, Rules, format_utc, join_names
 from trivet.node.health.facts import RESTART, HostFacts, IdentityFacts, NodeFacts, Pending
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.gateway.facts import GatewayFacts
 from trivet.node.services.host.mail_problems import mail_problems
-from trivet.node.specs.backup import NO_BACKUPS, NO_BACKUPS_REMEDY
+from trivet.node.specs.backup import NO_BACKUPS, NO_BACKUPS_HINT
 from trivet.node.specs.host import KEY_WARNING_DAYS, NODE_FILE
 from trivet.node.specs.registry import service_of_unit
 
@@ -23,7 +23,7 @@ OWN_UNITS = ("trivet-agent", "trivet-heal")
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
     if cluster.expectation.lacks_backups:
-        yield Finding(SERVICE, None, State.HEALTHY, NO_BACKUPS, NO_BACKUPS_REMEDY)
+        yield Finding(SERVICE, None, State.HEALTHY, NO_BACKUPS, NO_BACKUPS_HINT)
     for node, unreachable in cluster.unreachable().items():
         command = cluster.on(node, "systemctl is-system-running") + "  # if it is lost: docs/how-to/outages.md"
         if not unreachable.is_set_up:
@@ -33,21 +33,21 @@ def findings(cluster: Cluster) -> Iterator[Finding]:
         if facts.node != node:
             reason = f"{cluster.expectation.address_of(node)} identifies itself as {facts.node}"
             yield Finding(SERVICE, node, State.BROKEN, reason, cluster.on(node, f"cat {NODE_FILE.default}"))
-        yield from _of_identity(cluster, node, facts.identity)
+        yield from _check_identity(cluster, node, facts.identity)
         if facts.host.error is not None:
             reason = f"not responding: {facts.host.error}"
             yield Finding(SERVICE, node, State.UNKNOWN, reason, cluster.on(node, "trivet-agent collect"))
         else:
-            yield from _of_room(cluster, node, facts.host)
-            yield from _of_work(cluster, node, facts.host)
-            yield from _of_units(cluster, node, facts.host)
-        yield from _of_firewall(cluster, node, facts.of(GatewayFacts))
-    yield from _of_names(cluster)
-    yield from _of_clocks(cluster)
-    yield from _of_signing_keys(cluster)
+            yield from _check_resources(cluster, node, facts.host)
+            yield from _check_maintenance(cluster, node, facts.host)
+            yield from _check_units(cluster, node, facts.host)
+        yield from _check_firewall(cluster, node, facts.of(GatewayFacts))
+    yield from _check_hostnames(cluster)
+    yield from _check_clocks(cluster)
+    yield from _check_signing_keys(cluster)
 
 
-def _of_identity(cluster: Cluster, node: str, identity: IdentityFacts) -> Iterator[Finding]:
+def _check_identity(cluster: Cluster, node: str, identity: IdentityFacts) -> Iterator[Finding]:
     command = cluster.on(node, f"cat {NODE_FILE.default}")
     if identity.error is not None or not identity.environment:
         reason = f"cannot read the node's identity: {identity.error or 'no environment is recorded'}"
@@ -57,14 +57,14 @@ def _of_identity(cluster: Cluster, node: str, identity: IdentityFacts) -> Iterat
         yield Finding(SERVICE, node, State.BROKEN, reason, command)
 
 
-def _of_firewall(cluster: Cluster, node: str, gateway: GatewayFacts) -> Iterator[Finding]:
+def _check_firewall(cluster: Cluster, node: str, gateway: GatewayFacts) -> Iterator[Finding]:
     if gateway.error is None and gateway.firewall is False:
         reason = "the firewall is not loaded: nftables has no table inet trivet, and every port is open"
         command = cluster.on(node, "systemctl reload-or-restart nftables")
         yield Finding(SERVICE, node, State.BROKEN, reason, command)
 
 
-def _of_room(cluster: Cluster, node: str, host: HostFacts) -> Iterator[Finding]:
+def _check_resources(cluster: Cluster, node: str, host: HostFacts) -> Iterator[Finding]:
     limits = cluster.expectation.thresholds
     for path, disk in host.disks.items():
         if disk.free_percent < limits.disk_free_percent:
@@ -79,14 +79,14 @@ def _of_room(cluster: Cluster, node: str, host: HostFacts) -> Iterator[Finding]:
         yield Finding(SERVICE, node, State.BROKEN, reason, cluster.on(node, "systemd-cgtop -m -n 1"))
 
 
-def _of_work(cluster: Cluster, node: str, host: HostFacts) -> Iterator[Finding]:
+def _check_maintenance(cluster: Cluster, node: str, host: HostFacts) -> Iterator[Finding]:
     if host.package_lock:
         command = cluster.on(node, "fuser -v /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock")
         yield Finding(SERVICE, node, State.BUSY, "the package manager is running (its lock is held)", command)
     for item in host.pending:
-        yield _of_pending(cluster, node, item)
+        yield _pending_finding(cluster, node, item)
     for unit, flag in host.disabled_units.items():
-        reason, next_command = cluster.flag_words(flag, f"{unit} was disabled at boot")
+        reason, next_command = cluster.describe_flag(flag, f"{unit} was disabled at boot")
         service = service_of_unit(unit, cluster.terms)
         # If the service is also drained, both flags belong to one rollout, whose readiness check ignores its drain.
         by_drain = cluster.drain(service, node) is not None
@@ -98,13 +98,13 @@ def _of_work(cluster: Cluster, node: str, host: HostFacts) -> Iterator[Finding]:
         yield Finding(SERVICE, node, State.HEALTHY, problem.reason, cluster.on(node, problem.command))
     if host.failed_units:
         # Only a note: each service's rules assess its own units.
-        reason = f"failed units: {listed(host.failed_units)}"
+        reason = f"failed units: {join_names(host.failed_units)}"
         yield Finding(SERVICE, node, State.HEALTHY, reason, cluster.on(node, "systemctl --failed"))
 
 
-def _of_pending(cluster: Cluster, node: str, item: Pending) -> Finding:
+def _pending_finding(cluster: Cluster, node: str, item: Pending) -> Finding:
     """Return a note, because the service still works with its old configuration."""
-    since = "" if item.since is None else f" since {utc(item.since)}"
+    since = "" if item.since is None else f" since {format_utc(item.since)}"
     pending_action, subcommand = (
         ("a restart by the next rollout", "node restart") if item.kind == RESTART else ("a reload", "converge")
     )
@@ -115,14 +115,14 @@ def _of_pending(cluster: Cluster, node: str, item: Pending) -> Finding:
     return Finding(SERVICE, node, State.HEALTHY, reason, command)
 
 
-def _of_units(cluster: Cluster, node: str, host: HostFacts) -> Iterator[Finding]:
+def _check_units(cluster: Cluster, node: str, host: HostFacts) -> Iterator[Finding]:
     """Check Trivet's own units, if they should run on the node. Draining and repairs depend on them."""
     for unit in OWN_UNITS:
         if finding := cluster.unit(SERVICE, node, unit, host.units.get(unit, "active")):
             yield finding
 
 
-def _of_names(cluster: Cluster) -> Iterator[Finding]:
+def _check_hostnames(cluster: Cluster) -> Iterator[Finding]:
     names: dict[str, list[str]] = {}
     for node, facts in cluster.machines():
         if facts.host.error is None:
@@ -130,10 +130,10 @@ def _of_names(cluster: Cluster) -> Iterator[Finding]:
     for name, nodes in names.items():
         if len(nodes) > 1:
             command = cluster.on(nodes[1], "hostnamectl")
-            yield Finding(SERVICE, None, State.BROKEN, f"{listed(nodes)} have the same hostname: {name}", command)
+            yield Finding(SERVICE, None, State.BROKEN, f"{join_names(nodes)} have the same hostname: {name}", command)
 
 
-def _of_signing_keys(cluster: Cluster) -> Iterator[Finding]:
+def _check_signing_keys(cluster: Cluster) -> Iterator[Finding]:
     """Yield notes, because an expired key blocks only package installation."""
     expiring = {
         (setting, expires, expires <= facts.host.clock)
@@ -150,7 +150,7 @@ def _of_signing_keys(cluster: Cluster) -> Iterator[Finding]:
         yield Finding(SERVICE, None, State.HEALTHY, reason, command)
 
 
-def _of_clocks(cluster: Cluster) -> Iterator[Finding]:
+def _check_clocks(cluster: Cluster) -> Iterator[Finding]:
     limit = cluster.expectation.thresholds.clock_seconds
     hosts = {node: facts for node, facts in cluster.machines() if facts.host.error is None}
     for node, facts in hosts.items():
@@ -159,13 +159,13 @@ def _of_clocks(cluster: Cluster) -> Iterator[Finding]:
             reason = f"the clock is {offset:+.2f} s off from {facts.host.clock_source}"
             yield Finding(SERVICE, node, State.BROKEN, reason, cluster.on(node, "chronyc tracking"))
     for one, other in combinations(hosts, 2):
-        skew = _certainly_apart(hosts[one], hosts[other])
+        skew = _minimum_clock_skew(hosts[one], hosts[other])
         if skew > limit:
             reason = f"the clocks of {one} and {other} are at least {skew:.1f} s apart"
             yield Finding(SERVICE, None, State.BROKEN, reason, cluster.on(other, "chronyc tracking"))
 
 
-def _certainly_apart(one: NodeFacts, other: NodeFacts) -> float:
+def _minimum_clock_skew(one: NodeFacts, other: NodeFacts) -> float:
     """Return a lower bound for the difference between two nodes' clocks in seconds, or 0 if it was not measured.
 
     Each clock was read between the request and the response, which bounds its offset from the caller's clock.

@@ -22,10 +22,10 @@ def collect(_config: NodeConfig, deadline: Deadline) -> MeshFacts:
     output = run(["wg", "show", INTERFACE.default, "dump"], deadline)
     if output.code != 0:
         raise NotRunning(f"wg: {output.complaint}")
-    return MeshFacts(unit=unit, unheard=unheard(output.stdout, time.time()))
+    return MeshFacts(unit=unit, unheard=disconnected_peers(output.stdout, time.time()))
 
 
-def unheard(dump: str, now: float) -> tuple[str, ...]:
+def disconnected_peers(dump: str, now: float) -> tuple[str, ...]:
     """Return the addresses of the peers without a valid handshake.
 
     Args:

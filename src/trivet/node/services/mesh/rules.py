@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.node.health.cluster import Cluster, Rules, listed
+from trivet.node.health.cluster import Cluster, Rules, join_names
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.mesh.facts import MeshFacts
 from trivet.node.specs.mesh import UNIT
@@ -19,10 +19,10 @@ def findings(cluster: Cluster) -> Iterator[Finding]:
     reachable = {name for name, _ in cluster.machines()}
     for name, facts in cluster.machines():
         mesh = facts.of(MeshFacts)
-        if unresponsive := cluster.silent(SERVICE, name, mesh, UNIT, mesh.unit):
+        if unresponsive := cluster.unresponsive_finding(SERVICE, name, mesh, UNIT, mesh.unit):
             yield unresponsive
         elif disconnected := [names[address] for address in mesh.unheard if names.get(address) in reachable]:
-            reason = f"no WireGuard handshake with {listed(disconnected)}, and unencrypted traffic is rejected"
+            reason = f"no WireGuard handshake with {join_names(disconnected)}, and unencrypted traffic is rejected"
             yield Finding(SERVICE, name, State.BROKEN, reason, cluster.on(name, "wg show"))
 
 

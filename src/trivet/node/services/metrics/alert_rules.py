@@ -9,9 +9,9 @@ from dataclasses import dataclass, replace
 
 from trivet.node.services.metrics.charts import WORKERS_USED, quantile
 
-CALM_SECONDS = 120
+KEEP_FIRING_SECONDS = 120
 """A rule keeps firing for this long after its last match, so that a value near its threshold is one incident."""
-CHANGING = "max(max_over_time(trivet_change[2m])) > 0"
+CHANGE_QUERY = "max(max_over_time(trivet_change[2m])) > 0"
 """No alert starts or resolves while a change holds the lease, or just afterwards."""
 
 
@@ -77,19 +77,19 @@ class Match:
     fires: bool = False
 
 
-def reason_of(rule: AlertRule, labels: Mapping[str, str], value: float) -> str:
+def format_reason(rule: AlertRule, labels: Mapping[str, str], value: float) -> str:
     return rule.reason.format_map(defaultdict(str, {**labels, "value": value}))
 
 
-def advanced(before: tuple[Match, ...], reasons: Mapping[str, str] | None, now: float) -> tuple[Match, ...]:
+def update_matches(previous: tuple[Match, ...], reasons: Mapping[str, str] | None, now: float) -> tuple[Match, ...]:
     """Return the matches after one evaluation of the rules.
 
     Args:
         reasons: Messages of the rules that match now, by name. None during a change or if the query failed.
     """
     if reasons is None:
-        return tuple(replace(item, last=now) for item in before if item.fires)
-    known = {item.rule: item for item in before}
+        return tuple(replace(item, last=now) for item in previous if item.fires)
+    known = {item.rule: item for item in previous}
     matches = []
     for rule in ALERT_RULES:
         old = known.get(rule.name)
@@ -97,6 +97,6 @@ def advanced(before: tuple[Match, ...], reasons: Mapping[str, str] | None, now: 
             since = old.since if old else now
             fires = bool(old and old.fires) or now - since >= rule.seconds
             matches.append(Match(rule=rule.name, reason=reasons[rule.name], since=since, last=now, fires=fires))
-        elif old and old.fires and now - old.last < CALM_SECONDS:
+        elif old and old.fires and now - old.last < KEEP_FIRING_SECONDS:
             matches.append(old)
     return tuple(matches)

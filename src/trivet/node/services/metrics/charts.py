@@ -26,7 +26,7 @@ def quantile(share: float, window: str = "$window", offset: str = "", series: st
     return f"histogram_quantile({share}, sum by (le) (rate({series}[{window}]{offset})))"
 
 
-def times(series: str = "trivet_php_seconds_bucket") -> Chart:
+def latency_chart(series: str = "trivet_php_seconds_bucket") -> Chart:
     shares = {"median": 0.5, "p95": 0.95, "p99": 0.99}
     return Chart("time", "Time in PHP", "seconds", {name: quantile(q, series=series) for name, q in shares.items()})
 
@@ -43,7 +43,7 @@ CHARTS = (
             "failed": 'sum(rate(trivet_requests_total{status="5xx"}[$window]))',
         },
     ),
-    times(),
+    latency_chart(),
     Chart("workers", "PHP workers in use", "ratio", {"above 100 % requests wait": WORKERS_USED}),
     Chart(
         "cpu",

@@ -14,7 +14,7 @@ from trivet.node.health.external import Deadline
 from trivet.node.services.metrics.facts import MetricsFacts
 from trivet.node.specs.metrics import STATE_FILE
 
-SILENT_SECONDS = 120
+STALE_SECONDS = 120
 
 
 def last_round() -> MetricsFacts:
@@ -28,9 +28,9 @@ def last_round() -> MetricsFacts:
 
 def collect(_config: NodeConfig, _deadline: Deadline) -> MetricsFacts:
     facts = last_round()
-    if facts.error is None and time.time() - facts.at > SILENT_SECONDS:
+    if facts.error is None and time.time() - facts.at > STALE_SECONDS:
         # The repair loop recognizes a hang by the words "no answer in".
-        return replace(facts, error=f"the recorder gave no answer in {SILENT_SECONDS} s")
+        return replace(facts, error=f"the recorder gave no answer in {STALE_SECONDS} s")
     return facts
 
 

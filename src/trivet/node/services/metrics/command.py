@@ -13,10 +13,10 @@ from typing import Any
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.metrics import trace
-from trivet.node.services.metrics.details import opened
-from trivet.node.services.metrics.figures import figures
+from trivet.node.services.metrics.details import open_details
 from trivet.node.services.metrics.settings import Settings
 from trivet.node.services.metrics.store import Store
+from trivet.node.services.metrics.summary import summarize
 from trivet.node.services.metrics.transactions import REQUEST_ID
 from trivet.node.specs.application import INSTANCES
 from trivet.node.specs.metrics import DETAILS_FILE
@@ -51,7 +51,7 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
     statements.set_defaults(run=run_statements)
     profile = commands.add_parser("profile", help="profile a page request as a guest")
     profile.add_argument("url")
-    profile.set_defaults(run=lambda args, config: trace.profiled(NodeConfig.from_mapping(config), args.url))
+    profile.set_defaults(run=lambda args, config: trace.profile_url(NodeConfig.from_mapping(config), args.url))
 
 
 def _store(config: Config) -> Store:
@@ -78,7 +78,7 @@ def run_ready(args: argparse.Namespace, config: Config) -> dict[str, Any]:
 
 
 def run_figures(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    return figures(_store(config), time.time(), args.seconds, args.route)
+    return summarize(_store(config), time.time(), args.seconds, args.route)
 
 
 def run_query(args: argparse.Namespace, config: Config) -> dict[str, Any]:
@@ -96,7 +96,7 @@ def run_details(args: argparse.Namespace, _config: Config) -> dict[str, Any]:
     Settings.load()
     now, link = time.time(), INSTANCES.default / "current"
     since = now - args.seconds
-    with opened(DETAILS_FILE.default) as details:
+    with open_details(DETAILS_FILE.default) as details:
         return {
             "statements": details.statements(since, now),
             "errors": [] if args.route else details.errors(since),
@@ -107,15 +107,15 @@ def run_details(args: argparse.Namespace, _config: Config) -> dict[str, Any]:
 
 
 def run_statements(args: argparse.Namespace, _config: Config) -> dict[str, Any]:
-    with opened(DETAILS_FILE.default) as details:
+    with open_details(DETAILS_FILE.default) as details:
         return {"statements": details.statements(args.since, args.until)}
 
 
 def run_request(args: argparse.Namespace, _config: Config) -> dict[str, Any]:
     if not REQUEST_ID.fullmatch(args.id):
         raise AgentError(f"{args.id[:80]!r} is not a valid request ID")
-    with opened(DETAILS_FILE.default) as details:
+    with open_details(DETAILS_FILE.default) as details:
         records = {"requests": details.request(args.id), "profile": details.profile("id", args.id, 0)}
     problems: list[str] = []
-    lines = list(trace.lines_of(args.id, time.time() - args.logs, problems)) if args.logs else []
+    lines = list(trace.log_lines(args.id, time.time() - args.logs, problems)) if args.logs else []
     return {**records, "lines": lines, "problems": problems}

@@ -17,13 +17,13 @@ from trivet.node.services.metrics.errors import Error
 from trivet.node.services.metrics.statements import Statement
 from trivet.node.services.metrics.transactions import Transaction
 
-KEPT_SECONDS = 30 * 86400
-MOST = {"requests": 4000, "statements": 20000, "errors": 500}
-OF_A_ROUTE = 40
+RETENTION_SECONDS = 30 * 86400
+MAX_ROWS = {"requests": 4000, "statements": 20000, "errors": 500}
+MAX_PER_ROUTE = 40
 """Limit per route, applied separately to slow or failed requests and to the others."""
-SHOWN = 30
-LARGEST_PROFILE = 16 * 1024 * 1024
-LARGEST_MERGED = 4 * 1024 * 1024
+MAX_STATEMENTS = 30
+MAX_PROFILE_BYTES = 16 * 1024 * 1024
+MAX_MERGED_BYTES = 4 * 1024 * 1024
 TABLES = """
 CREATE TABLE IF NOT EXISTS requests (id, at, route, path, status, seconds, cpu_seconds, memory_bytes, notable,
                                      period_seconds, stacks);
@@ -55,7 +55,7 @@ class Details:
         self._connection.execute(
             "DELETE FROM requests WHERE rowid IN"
             " (SELECT rowid FROM requests WHERE route = ? AND notable = ? ORDER BY rowid DESC LIMIT -1 OFFSET ?)",
-            (item.route, notable, OF_A_ROUTE),
+            (item.route, notable, MAX_PER_ROUTE),
         )
 
     def add_statements(self, items: Iterable[Statement]) -> None:
@@ -74,9 +74,11 @@ class Details:
         )
 
     def prune(self, now: float) -> None:
-        for table, limit in MOST.items():
+        for table, limit in MAX_ROWS.items():
             excess = f"SELECT rowid FROM {table} ORDER BY at DESC LIMIT -1 OFFSET {limit}"
-            self._connection.execute(f"DELETE FROM {table} WHERE at < ? OR rowid IN ({excess})", (now - KEPT_SECONDS,))
+            self._connection.execute(
+                f"DELETE FROM {table} WHERE at < ? OR rowid IN ({excess})", (now - RETENTION_SECONDS,)
+            )
 
     def requests(self, route: str, since: float) -> list[Row]:
         """Return a route's slow and failed requests."""
@@ -92,11 +94,11 @@ class Details:
         groups = self._rows(
             "SELECT text, count(*) AS count, sum(seconds) AS seconds, max(seconds) AS longest_seconds,"
             " max(rows_examined) AS rows_examined, max(full_scan) AS full_scan, group_concat(at) AS runs"
-            f" {during} GROUP BY text ORDER BY 3 DESC LIMIT {SHOWN}",
+            f" {during} GROUP BY text ORDER BY 3 DESC LIMIT {MAX_STATEMENTS}",
             since,
             until,
         )
-        return [{**item, "runs": sorted(map(float, item["runs"].split(",")))[-OF_A_ROUTE:]} for item in groups]
+        return [{**item, "runs": sorted(map(float, item["runs"].split(",")))[-MAX_PER_ROUTE:]} for item in groups]
 
     def errors(self, since: float) -> list[Row]:
         return self._rows(
@@ -112,18 +114,18 @@ class Details:
             f"SELECT period_seconds, stacks FROM requests {where}", (value, since)
         ):
             count += 1
-            for stack, samples in stacks_in(stacks):
+            for stack, samples in parse_stacks(stacks):
                 merged[stack] += round(samples * period * 1000)
-        return {"requests": count, "stacks": _within_limit(merged)}
+        return {"requests": count, "stacks": _limit_size(merged)}
 
     def _rows(self, query: str, *values: object) -> list[Row]:
         return [dict(row) for row in self._connection.execute(query, values)]
 
 
-def stacks_in(deflated: bytes) -> Iterator[tuple[str, int]]:
+def parse_stacks(deflated: bytes) -> Iterator[tuple[str, int]]:
     """Yield collapsed stacks with their sample counts. Excimer 1.0 prefixes each stack with a semicolon."""
     try:
-        text = zlib.decompressobj(-zlib.MAX_WBITS).decompress(deflated, LARGEST_PROFILE).decode(errors="replace")
+        text = zlib.decompressobj(-zlib.MAX_WBITS).decompress(deflated, MAX_PROFILE_BYTES).decode(errors="replace")
     except zlib.error:
         return
     for line in text.split("\n"):
@@ -132,18 +134,18 @@ def stacks_in(deflated: bytes) -> Iterator[tuple[str, int]]:
             yield stack.removeprefix(";"), int(samples)
 
 
-def _within_limit(merged: Counter[str]) -> dict[str, int]:
+def _limit_size(merged: Counter[str]) -> dict[str, int]:
     """Limit a profile's size by summing the smallest stacks under one name."""
     limited: Counter[str] = Counter()
     size = 0
     for stack, milliseconds in merged.most_common():
         size += len(stack)
-        limited[stack if size <= LARGEST_MERGED else "(many small stacks)"] += milliseconds
+        limited[stack if size <= MAX_MERGED_BYTES else "(many small stacks)"] += milliseconds
     return dict(limited)
 
 
 @contextmanager
-def opened(path: Path) -> Iterator[Details]:
+def open_details(path: Path) -> Iterator[Details]:
     """Open the file for one transaction. A corrupt file is deleted, because its contents are expendable."""
     try:
         with closing(sqlite3.connect(path, timeout=10)) as connection, connection:

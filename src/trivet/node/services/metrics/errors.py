@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import islice
 
-LONGEST_MESSAGE = 500
-LONGEST_STACK = 40
+MAX_MESSAGE_LENGTH = 500
+MAX_FRAMES = 40
 _ENTRY = re.compile(r"^\[\d{4}-\d\d-\d\d[T ][^\]\n]{0,40}\] [\w.-]{1,40}\.(?P<level>[A-Z]{4,9}): ", re.MULTILINE)
 _LEVELS = ("ERROR", "CRITICAL", "ALERT", "EMERGENCY")
 _THROWN = re.compile(
@@ -43,10 +43,10 @@ class Error:
 def fatal_error(message: str, place: str) -> Error:
     """Parse the result of PHP's ``error_get_last``."""
     thrown = _THROWN.match(message)
-    return _error(thrown, message) if thrown else Error("Fatal error", place, message[:LONGEST_MESSAGE], "")
+    return _error(thrown, message) if thrown else Error("Fatal error", place, message[:MAX_MESSAGE_LENGTH], "")
 
 
-def errors_in(log: str) -> Iterator[Error]:
+def parse_errors(log: str) -> Iterator[Error]:
     headers = list(_ENTRY.finditer(log))
     for header, end in zip(headers, [*(item.start() for item in headers[1:]), len(log)], strict=False):
         entry = log[header.end() : end]
@@ -56,17 +56,17 @@ def errors_in(log: str) -> Iterator[Error]:
         if thrown := _THROWN.match(entry) or (_IN_CONTEXT.match(entry, context) if context >= 0 else None):
             yield _error(thrown, entry)
         else:
-            message = entry.partition("\n")[0].removesuffix(" [] []")[:LONGEST_MESSAGE]
+            message = entry.partition("\n")[0].removesuffix(" [] []")[:MAX_MESSAGE_LENGTH]
             yield Error(header["level"].capitalize(), re.sub(r"\d+", "?", message)[:60], message, _stack(entry))
 
 
-def _error(thrown: re.Match[str], whole: str) -> Error:
-    message = (thrown["message"] or "")[:LONGEST_MESSAGE]
-    return Error(thrown["kind"].replace("\\\\", "\\"), thrown["place"], message, _stack(whole))
+def _error(thrown: re.Match[str], text: str) -> Error:
+    message = (thrown["message"] or "")[:MAX_MESSAGE_LENGTH]
+    return Error(thrown["kind"].replace("\\\\", "\\"), thrown["place"], message, _stack(text))
 
 
 def _stack(text: str) -> str:
-    frames = islice(_FRAME.finditer(text), LONGEST_STACK)
+    frames = islice(_FRAME.finditer(text), MAX_FRAMES)
     return "\n".join(
         f"{_CLOSURE.sub('{closure}', frame['call'])} {frame['place']}".replace("\\\\", "\\") for frame in frames
     )

@@ -12,17 +12,17 @@ from typing import NoReturn
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import instance
-from trivet.node.services.application.logs import own_folders
-from trivet.node.services.metrics.details import opened
-from trivet.node.services.metrics.errors import errors_in
-from trivet.node.services.metrics.statements import statements_in
+from trivet.node.services.application.logs import app_log_directories
+from trivet.node.services.metrics.details import open_details
+from trivet.node.services.metrics.errors import parse_errors
+from trivet.node.services.metrics.statements import parse_statements
 from trivet.node.services.metrics.tail import Tail
 from trivet.node.specs.files import MOUNT
 from trivet.node.specs.metrics import DETAILS_FILE, INTERVAL_SECONDS, SLOW_LOG
 
 EXCEPTIONS = "exception.log"
 SLOW_LOG_BYTES = 1024 * 1024
-MOST_A_ROUND = 1000
+MAX_ENTRIES_PER_ROUND = 1000
 
 log = logging.getLogger(__name__)
 
@@ -44,8 +44,8 @@ class SlowLog:
         self._tail = Tail(SLOW_LOG_BYTES)
 
     def read(self) -> None:
-        if entries := list(islice(statements_in(self._tail.read(SLOW_LOG.default)), MOST_A_ROUND)):
-            with opened(DETAILS_FILE.default) as details:
+        if entries := list(islice(parse_statements(self._tail.read(SLOW_LOG.default)), MAX_ENTRIES_PER_ROUND)):
+            with open_details(DETAILS_FILE.default) as details:
                 details.add_statements(entries)
 
 
@@ -58,11 +58,11 @@ class ExceptionLog:
 
     def read(self) -> None:
         name = instance.current()
-        for directory in own_folders(instance.load(name))[:1] if name else ():
+        for directory in app_log_directories(instance.load(name))[:1] if name else ():
             shared = directory.is_relative_to(self._config.terms[MOUNT])
             if shared and self._config.web_only:
                 return
-            if entries := list(islice(errors_in(self._tail.read(directory / EXCEPTIONS)), MOST_A_ROUND)):
-                with opened(DETAILS_FILE.default) as details:
+            if entries := list(islice(parse_errors(self._tail.read(directory / EXCEPTIONS)), MAX_ENTRIES_PER_ROUND)):
+                with open_details(DETAILS_FILE.default) as details:
                     for item in entries:
                         details.add_error(item, time.time(), shared=shared)

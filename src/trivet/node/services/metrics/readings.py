@@ -14,18 +14,18 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from trivet.node.health.config import HAPROXY_SOCKET, LEASE_FILE, NodeConfig
-from trivet.node.health.external import Deadline, NoAnswer, unix_dialogue
+from trivet.node.health.external import Deadline, NoAnswer, unix_request
 from trivet.node.health.facts import LeaseMode
-from trivet.node.services.database.server import ask
-from trivet.node.services.host.collect import disks, memory_mib, vote
-from trivet.node.services.metrics.samples import Sample, labelled
-from trivet.node.services.redis.collect import RedisClient, RedisRefusal
+from trivet.node.services.database.server import run_sql
+from trivet.node.services.host.collect import disks, memory_mib, parse_vote
+from trivet.node.services.metrics.samples import Sample, format_labels
+from trivet.node.services.redis.collect import RedisClient, RedisReplyError
 from trivet.node.specs import redis
 
-SECONDS = 2.0
+TIMEOUT_SECONDS = 2.0
 MIB = 1024 * 1024
-FAILURES = (NoAnswer, RedisRefusal, OSError, ValueError, KeyError)
-DATABASE = {
+FAILURES = (NoAnswer, RedisReplyError, OSError, ValueError, KeyError)
+DATABASE_METRICS = {
     "Questions": "database_statements_total",
     "Slow_queries": "database_slow_statements_total",
     "Threads_connected": "database_connections",
@@ -34,9 +34,9 @@ DATABASE = {
     "Innodb_buffer_pool_reads": "database_disk_reads_total",
     "wsrep_flow_control_sent": "database_flow_control_sent_total",
 }
-CUSTOMERS = {("public", "FRONTEND"): 1, ("edge_relay", "BACKEND"): -1}
+REQUEST_COUNTERS = {("public", "FRONTEND"): 1, ("edge_relay", "BACKEND"): -1}
 """Signs for counting customer requests: all incoming requests minus the edges' own."""
-REDIS = {
+REDIS_METRICS = {
     "used_memory": "redis_memory_bytes",
     "maxmemory": "redis_memory_limit_bytes",
     "evicted_keys": "redis_evictions_total",
@@ -44,7 +44,7 @@ REDIS = {
 }
 
 
-def readings(config: NodeConfig) -> list[Sample]:
+def read_samples(config: NodeConfig) -> list[Sample]:
     samples: list[Sample] = []
     for read in (_machine, _proxy, *(() if config.web_only else (_change, _database, _redis))):
         with contextlib.suppress(*FAILURES):
@@ -52,7 +52,7 @@ def readings(config: NodeConfig) -> list[Sample]:
     return samples
 
 
-def in_flight() -> int | None:
+def requests_in_flight() -> int | None:
     """Return the number of active and queued web requests in this node's HAProxy, or None if unavailable."""
     with contextlib.suppress(*FAILURES):
         for row in _stat("web 2 -1"):
@@ -60,8 +60,8 @@ def in_flight() -> int | None:
     return None
 
 
-def _stat(which: str) -> list[dict[str, str]]:
-    output = unix_dialogue(HAPROXY_SOCKET, f"show stat {which}\n", Deadline(SECONDS))
+def _stat(selector: str) -> list[dict[str, str]]:
+    output = unix_request(HAPROXY_SOCKET, f"show stat {selector}\n", Deadline(TIMEOUT_SECONDS))
     return list(csv.DictReader(io.StringIO(output.removeprefix("# ").strip())))
 
 
@@ -71,47 +71,47 @@ def _machine(config: NodeConfig) -> Iterator[Sample]:
     ticks = os.sysconf("SC_CLK_TCK")
     modes = {"busy": user + nice + system + hard + soft, "idle": idle, "iowait": waiting, "steal": stolen}
     for mode, count in modes.items():
-        yield Sample("cpu_seconds_total", count / ticks, labelled(mode=mode))
+        yield Sample("cpu_seconds_total", count / ticks, format_labels(mode=mode))
     yield Sample("cpus", len(os.sched_getaffinity(0)))
     yield Sample("web_node", int(config.web_only))
     memory = memory_mib(Path("/proc/meminfo").read_text(encoding="ascii"))
     yield Sample("memory_bytes", memory["MemTotal"] * MIB)
     yield Sample("memory_available_bytes", memory["MemAvailable"] * MIB)
     for path, disk in disks(config.written_directories).items():
-        yield Sample("disk_free_bytes", disk.free_mib * MIB, labelled(path=path))
-        yield Sample("disk_free_ratio", disk.free_percent / 100, labelled(path=path))
+        yield Sample("disk_free_bytes", disk.free_mib * MIB, format_labels(path=path))
+        yield Sample("disk_free_ratio", disk.free_percent / 100, format_labels(path=path))
 
 
 def _proxy(_config: NodeConfig) -> Iterator[Sample]:
     up: Counter[str] = Counter()
     answered: Counter[str] = Counter()
     for row in _stat("-1 7 -1"):
-        if sign := CUSTOMERS.get((row["pxname"], row["svname"])):
+        if sign := REQUEST_COUNTERS.get((row["pxname"], row["svname"])):
             answered.update({status: sign * int(row[f"hrsp_{status}"]) for status in ("2xx", "3xx", "4xx", "5xx")})
         elif row["check_status"]:
             up[row["pxname"]] += row["status"].startswith("UP") and row["weight"] != "0"
-    yield from (Sample("requests_total", count, labelled(status=status)) for status, count in answered.items())
-    yield from (Sample("servers_up", count, labelled(backend=backend)) for backend, count in up.items())
+    yield from (Sample("requests_total", count, format_labels(status=status)) for status, count in answered.items())
+    yield from (Sample("servers_up", count, format_labels(backend=backend)) for backend, count in up.items())
 
 
 def _change(_config: NodeConfig) -> Iterator[Sample]:
     """Sample whether a change holds the lease. Backups do not count, because they do not affect customers."""
     content = LEASE_FILE.read_text(encoding="utf-8") if LEASE_FILE.exists() else ""
-    current_vote = vote(json.loads(content), time.time()) if content.strip() else None
+    current_vote = parse_vote(json.loads(content), time.time()) if content.strip() else None
     yield Sample("change", int(current_vote is not None and current_vote.mode == LeaseMode.HANDS_OFF))
 
 
 def _database(_config: NodeConfig) -> Iterator[Sample]:
-    names = ", ".join(f"'{name}'" for name in DATABASE)
-    for line in ask(f"SHOW GLOBAL STATUS WHERE Variable_name IN ({names})", Deadline(SECONDS)).splitlines():
+    names = ", ".join(f"'{name}'" for name in DATABASE_METRICS)
+    for line in run_sql(f"SHOW GLOBAL STATUS WHERE Variable_name IN ({names})", Deadline(TIMEOUT_SECONDS)).splitlines():
         name, value = line.split("\t")
-        yield Sample(DATABASE[name], int(value))
+        yield Sample(DATABASE_METRICS[name], int(value))
 
 
 def _redis(config: NodeConfig) -> Iterator[Sample]:
     for role, port in redis.INSTANCES.items():
-        with RedisClient("127.0.0.1", config.terms[port], config.redis_password, Deadline(SECONDS)) as client:
+        with RedisClient("127.0.0.1", config.terms[port], config.redis_password, Deadline(TIMEOUT_SECONDS)) as client:
             lines = (client.text("INFO", "memory") + client.text("INFO", "stats")).splitlines()
         for name, _, value in (line.partition(":") for line in lines):
-            if name in REDIS:
-                yield Sample(REDIS[name], int(value), labelled(role=role))
+            if name in REDIS_METRICS:
+                yield Sample(REDIS_METRICS[name], int(value), format_labels(role=role))

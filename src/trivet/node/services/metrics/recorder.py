@@ -21,19 +21,19 @@ from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.metrics import logs
-from trivet.node.services.metrics.alert_rules import ALERT_RULES, CHANGING, advanced, reason_of
+from trivet.node.services.metrics.alert_rules import ALERT_RULES, CHANGE_QUERY, format_reason, update_matches
 from trivet.node.services.metrics.collect import last_round
-from trivet.node.services.metrics.details import opened
+from trivet.node.services.metrics.details import open_details
 from trivet.node.services.metrics.facts import MetricsFacts
-from trivet.node.services.metrics.readings import in_flight, readings
+from trivet.node.services.metrics.readings import read_samples, requests_in_flight
 from trivet.node.services.metrics.receiver import Receiver
-from trivet.node.services.metrics.samples import Sample, text_of
+from trivet.node.services.metrics.samples import Sample, format_samples
 from trivet.node.services.metrics.settings import Settings
 from trivet.node.services.metrics.spans import Exporter
 from trivet.node.services.metrics.store import Store
 from trivet.node.specs.metrics import DETAILS_FILE, INTERVAL_SECONDS, STATE_FILE
 
-LOOK_SECONDS = 1.5
+POLL_SECONDS = 1.5
 """Interval between polls of the requests in flight, several times per round."""
 RULES_SECONDS = 30
 REVIEW_SECONDS = 1800
@@ -42,13 +42,15 @@ VISIBLE_SECONDS = 5
 GZIP = 31
 
 
-def matching(store: Store, muted: Collection[str], moment: float) -> dict[str, str] | None:
+def matching_rules(store: Store, muted: Collection[str], timestamp: float) -> dict[str, str] | None:
     """Return the messages of the matching alert rules by name, or None during a change."""
-    if store.values(CHANGING, moment):
+    if store.values(CHANGE_QUERY, timestamp):
         return None
-    results = {rule: store.values(rule.query, moment) for rule in ALERT_RULES if rule.name not in muted}
+    results = {rule: store.values(rule.query, timestamp) for rule in ALERT_RULES if rule.name not in muted}
     return {
-        rule.name: "; ".join(reason_of(rule, *item) for item in series) for rule, series in results.items() if series
+        rule.name: "; ".join(format_reason(rule, *item) for item in series)
+        for rule, series in results.items()
+        if series
     }
 
 
@@ -65,54 +67,56 @@ class Recorder:
 
     def run(self) -> NoReturn:
         """Run a round at every multiple of the interval. Raises ``AgentError`` if a background thread exits."""
-        threads = [threading.Thread(target=work, daemon=True) for work in self._beside()]
+        threads = [threading.Thread(target=work, daemon=True) for work in self._background_tasks()]
         for thread in threads:
             thread.start()
         self._write(None)
         while all(thread.is_alive() for thread in threads):
             timestamp = (int(time.time()) // INTERVAL_SECONDS + 1) * INTERVAL_SECONDS
-            self._round(timestamp, self._looks(timestamp))
+            self._round(timestamp, self._poll_until(timestamp))
         raise AgentError("a recorder thread exited unexpectedly")
 
-    def _beside(self) -> list[Callable[[], NoReturn]]:
+    def _background_tasks(self) -> list[Callable[[], NoReturn]]:
         readers = [logs.ExceptionLog(self._config).read, *(() if self._config.web_only else (logs.SlowLog().read,))]
         return [self._receiver.serve, self._exporter.serve, *(partial(logs.follow, read) for read in readers)]
 
-    def _looks(self, moment: int) -> list[int]:
+    def _poll_until(self, timestamp: int) -> list[int]:
         """Poll the requests in flight until ``timestamp``. Stops early if the clock is set back."""
         counts = []
-        while 0 < (remaining := moment - time.time()) <= INTERVAL_SECONDS:
-            time.sleep(min(remaining, LOOK_SECONDS))
+        while 0 < (remaining := timestamp - time.time()) <= INTERVAL_SECONDS:
+            time.sleep(min(remaining, POLL_SECONDS))
             if (stored := self._receiver.write()) and self._settings.otlp_url:
                 self._exporter.offer(stored)
-            if not self._config.web_only and (count := in_flight()) is not None:
+            if not self._config.web_only and (count := requests_in_flight()) is not None:
                 counts.append(count)
         return counts
 
-    def _round(self, moment: int, flying: list[int]) -> None:
-        review = moment % REVIEW_SECONDS == 0
+    def _round(self, timestamp: int, in_flight_counts: list[int]) -> None:
+        review = timestamp % REVIEW_SECONDS == 0
         zeros, counted = self._receiver.round(review=review)
-        samples = [*counted, *readings(self._config), Sample("workers", self._settings.workers)]
-        if flying:
-            samples.append(Sample("requests_in_flight", sum(flying) / len(flying)))
+        samples = [*counted, *read_samples(self._config), Sample("workers", self._settings.workers)]
+        if in_flight_counts:
+            samples.append(Sample("requests_in_flight", sum(in_flight_counts) / len(in_flight_counts)))
         common = {"job": "trivet", "environment": self._config.label, "instance": self._config.name}
-        text = text_of(zeros, common, moment - INTERVAL_SECONDS + 1) + text_of(samples, common, moment)
+        text = format_samples(zeros, common, timestamp - INTERVAL_SECONDS + 1) + format_samples(
+            samples, common, timestamp
+        )
         errors = self._send(zlib.compress(text.encode(), 1, GZIP))
         local_store = self._stores.get(self._config.name)
-        if local_store and moment % RULES_SECONDS == 0:
-            self._apply_rules(local_store, moment)
+        if local_store and timestamp % RULES_SECONDS == 0:
+            self._apply_rules(local_store, timestamp)
         all_failed = len(errors) == len(self._stores)
         self._write(errors.get(self._config.name) or ("; ".join(errors.values()) if all_failed else self._rules_error))
         if review:
-            with contextlib.suppress(AgentError), opened(DETAILS_FILE.default) as details:
-                details.prune(moment)
+            with contextlib.suppress(AgentError), open_details(DETAILS_FILE.default) as details:
+                details.prune(timestamp)
 
-    def _apply_rules(self, store: Store, moment: int) -> None:
+    def _apply_rules(self, store: Store, timestamp: int) -> None:
         try:
-            reasons, self._rules_error = matching(store, self._settings.muted, moment - VISIBLE_SECONDS), None
+            reasons, self._rules_error = matching_rules(store, self._settings.muted, timestamp - VISIBLE_SECONDS), None
         except AgentError as error:
             reasons, self._rules_error = None, f"cannot evaluate alert rules: {error}"
-        self._matches = advanced(self._matches, reasons, moment)
+        self._matches = update_matches(self._matches, reasons, timestamp)
 
     def _send(self, compressed: bytes) -> dict[str, str]:
         errors = {}

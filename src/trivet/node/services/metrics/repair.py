@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from trivet.node.common.repair import Repair
-from trivet.node.common.symptom import DISTURBED_LOOKS, Symptom, View, hung, stopped
+from trivet.node.common.symptom import TRANSIENT_CHECKS, Symptom, View, hung, stopped
 from trivet.node.services.metrics.facts import MetricsFacts
 from trivet.node.specs.metrics import ENABLED, RECORDER_UNIT, STORE_UNIT
 
@@ -19,7 +19,9 @@ def symptoms(view: View) -> Iterator[Symptom]:
     metrics = view.own.of(MetricsFacts)
     yield from stopped(view, SERVICE, (RECORDER_UNIT, STORE_UNIT))
     yield from hung(view, SERVICE, (RECORDER_UNIT,), metrics.error, lambda _facts: True)
-    hung_store = list(hung(view, SERVICE, (STORE_UNIT,), metrics.store_error, lambda _facts: True, 2 * DISTURBED_LOOKS))
+    hung_store = list(
+        hung(view, SERVICE, (STORE_UNIT,), metrics.store_error, lambda _facts: True, 2 * TRANSIENT_CHECKS)
+    )
     yield from hung_store
     if metrics.store_error and not hung_store and view.state(STORE_UNIT) == "active":
         yield Symptom(
@@ -27,7 +29,7 @@ def symptoms(view: View) -> Iterator[Symptom]:
             subject=STORE_UNIT,
             problem="fails",
             reason=metrics.store_error,
-            looks=2 * DISTURBED_LOOKS,
+            looks=2 * TRANSIENT_CHECKS,
             next_command=f"ssh {view.config.address} journalctl -u {STORE_UNIT} -n 50 --no-pager",
         )
     # Use every reachable node's matches, because the reporting node's store may be new or down.

@@ -22,13 +22,13 @@ def quoted(value: str) -> str:
     return '"' + value.replace("\\", "\\\\").replace('"', '\\"').replace("\n", "\\n") + '"'
 
 
-def labelled(**labels: str) -> str:
+def format_labels(**labels: str) -> str:
     """Format labels, each preceded by a comma."""
     return "".join(f",{name}={quoted(value)}" for name, value in labels.items())
 
 
-def text_of(samples: Iterable[Sample], common: Mapping[str, str], moment: float) -> str:
-    common_labels, milliseconds = labelled(**common)[1:], round(moment * 1000)
+def format_samples(samples: Iterable[Sample], common: Mapping[str, str], timestamp: float) -> str:
+    common_labels, milliseconds = format_labels(**common)[1:], round(timestamp * 1000)
     return "".join(
         f"{PREFIX}{name}{{{common_labels}{labels}}} {round(value, 4)} {milliseconds}\n"
         for name, value, labels in samples

@@ -10,17 +10,17 @@ from contextlib import suppress
 from typing import Any, NoReturn
 
 from trivet.node.common.post import post_json
-from trivet.node.services.metrics.transactions import FAILED, Transaction
+from trivet.node.services.metrics.transactions import MIN_FAILED_STATUS, Transaction
 
-WAITING_BATCHES = 20
+MAX_QUEUED_BATCHES = 20
 SERVER, ERROR = 2, 2
 """OTLP's values for the server span kind and the error status code."""
 
-Ended = Sequence[tuple[Transaction, float]]
+FinishedRequests = Sequence[tuple[Transaction, float]]
 """Requests with their end times in epoch seconds."""
 
 
-def spans_of(ended: Ended, environment: str, node: str) -> dict[str, Any]:
+def build_export_request(ended: FinishedRequests, environment: str, node: str) -> dict[str, Any]:
     """Build an ``ExportTraceServiceRequest``. The request ID becomes the trace ID."""
     resource = {"service.name": environment, "deployment.environment.name": environment, "host.name": node}
     spans = [_span(item, end_time) for item, end_time in ended]
@@ -44,7 +44,7 @@ def _span(item: Transaction, ended: float) -> dict[str, Any]:
         "startTimeUnixNano": str(max(0, round((ended - item.seconds) * 1e9))),
         "endTimeUnixNano": str(round(ended * 1e9)),
         "attributes": _attributes(attributes),
-        "status": {"code": ERROR} if item.status >= FAILED else {},
+        "status": {"code": ERROR} if item.status >= MIN_FAILED_STATUS else {},
     }
 
 
@@ -60,10 +60,10 @@ class Exporter:
 
     def __init__(self, url: str, headers: Mapping[str, str], environment: str, node: str) -> None:
         self._url, self._headers, self._origin = url, headers, (environment, node)
-        self._waiting: queue.Queue[Ended] = queue.Queue(WAITING_BATCHES)
+        self._waiting: queue.Queue[FinishedRequests] = queue.Queue(MAX_QUEUED_BATCHES)
         self.error: str | None = None
 
-    def offer(self, ended: Ended) -> None:
+    def offer(self, ended: FinishedRequests) -> None:
         """Queue requests for export without blocking."""
         with suppress(queue.Full):
             self._waiting.put_nowait(ended)
@@ -71,7 +71,7 @@ class Exporter:
     def serve(self) -> NoReturn:
         while True:
             try:
-                post_json(self._url, spans_of(self._waiting.get(), *self._origin), self._headers)
+                post_json(self._url, build_export_request(self._waiting.get(), *self._origin), self._headers)
                 self.error = None
             except (OSError, ValueError) as error:
                 self.error = f"dropping spans: cannot send them to metrics_otlp_url: {error}"

@@ -7,10 +7,10 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-LONGEST_TEXT = 2000
-OWN_USERS = ("root", "mysql")
+MAX_TEXT_LENGTH = 2000
+SYSTEM_USERS = ("root", "mysql")
 """Ignored users. Their backups, restores and state transfers are always slow."""
-_HEAD = re.compile(
+_HEADER = re.compile(
     r"^# User@Host: (?P<user>[^\[\n]{0,128})\[.*\n(?P<notes>(?:#.*\n){1,400}?)(?:use .*;\n)?"
     r"SET (?:\w+=\d+,){0,2}timestamp=(?P<began>\d{1,12})(?:\.\d+)?;\n",
     re.MULTILINE,
@@ -39,18 +39,18 @@ class Statement:
     full_scan: bool
 
 
-def statements_in(log: str) -> Iterator[Statement]:
+def parse_statements(log: str) -> Iterator[Statement]:
     """Yield the statements in a chunk of the log. Header-like text inside a value is treated as part of the value."""
     position = 0
-    while header := _HEAD.search(log, position):
-        text, position = _masked(log, header.end())
+    while header := _HEADER.search(log, position):
+        text, position = _mask_values(log, header.end())
         statistics = re.search(r"Query_time: (\d{1,9}\.\d+) .*Rows_examined: (\d{1,18})", header["notes"])
-        if statistics and text and header["user"] not in OWN_USERS:
+        if statistics and text and header["user"] not in SYSTEM_USERS:
             scan = "Full_scan: Yes" in header["notes"] or "Full_join: Yes" in header["notes"]
             yield Statement(text, float(header["began"]), float(statistics[1]), int(statistics[2]), scan)
 
 
-def _masked(log: str, position: int) -> tuple[str, int]:
+def _mask_values(log: str, position: int) -> tuple[str, int]:
     """Return the statement at ``position``, without comments and with ``?`` for each value, and its end position."""
     parts: list[str] = []
     for token in _TOKEN.finditer(log, position):
@@ -61,4 +61,4 @@ def _masked(log: str, position: int) -> tuple[str, int]:
             parts.append("?" if token.lastgroup == "value" else token[0])
         elif parts and parts[-1] != " ":
             parts.append(" ")
-    return _ROWS.sub(r"\1", _LIST.sub("?", "".join(parts))).strip()[:LONGEST_TEXT], position
+    return _ROWS.sub(r"\1", _LIST.sub("?", "".join(parts))).strip()[:MAX_TEXT_LENGTH], position

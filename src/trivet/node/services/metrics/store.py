@@ -18,9 +18,9 @@ from trivet.node.specs.metrics import PORT, USER
 
 CONNECT_SECONDS = 1.0
 SEND_SECONDS = 3.0
-LARGEST_BACKLOG = 4 * 1024 * 1024
+MAX_BACKLOG_BYTES = 4 * 1024 * 1024
 """Compressed bytes buffered for an unreachable store: about two hours with forty routes."""
-LARGEST_BATCH = 256 * 1024
+MAX_BATCH_BYTES = 256 * 1024
 
 Labels = dict[str, str]
 
@@ -39,22 +39,22 @@ class Store:
         """Send gzipped samples, after any that are still buffered."""
         self._backlog.append(compressed)
         size = sum(map(len, self._backlog))
-        while size > LARGEST_BACKLOG:
+        while size > MAX_BACKLOG_BYTES:
             size -= len(self._backlog.popleft())
         # Leave the rest for the next round, to avoid overloading a store that has just started.
         batch = []
         size = 0
         for chunk in self._backlog:
             batch.append(chunk)
-            if (size := size + len(chunk)) > LARGEST_BATCH:
+            if (size := size + len(chunk)) > MAX_BATCH_BYTES:
                 break
         self._post("import/prometheus", b"".join(batch), {"Content-Encoding": "gzip"}, SEND_SECONDS)
         for _ in batch:
             self._backlog.popleft()
 
-    def values(self, query: str, moment: float) -> list[tuple[Labels, float]]:
+    def values(self, query: str, timestamp: float) -> list[tuple[Labels, float]]:
         """Run an instant query at a time in epoch seconds. Series with NaN or infinite values are omitted."""
-        result = self._result("query", query=query, time=f"{moment:.3f}", step="1m")
+        result = self._result("query", query=query, time=f"{timestamp:.3f}", step="1m")
         series = ((item["metric"], float(item["value"][1])) for item in result)
         return [(labels, value) for labels, value in series if math.isfinite(value)]
 

@@ -7,7 +7,7 @@ import os
 import stat
 from pathlib import Path
 
-LARGEST_PIECE = 1024 * 1024
+MAX_CHUNK_BYTES = 1024 * 1024
 
 
 class Tail:
@@ -17,14 +17,14 @@ class Tail:
         truncate_at: Truncate the file after a read once it has this many bytes. The writer must use append mode.
     """
 
-    def __init__(self, emptied_at: int | None = None) -> None:
-        self._emptied_at = emptied_at
+    def __init__(self, truncate_at: int | None = None) -> None:
+        self._truncate_at = truncate_at
         self._file: tuple[Path, int] | None = None
         self._offset = 0
 
     def read(self, path: Path) -> str:
         """Return the new text. Anything but a regular file is ignored, because the application controls the path."""
-        access = os.O_RDONLY if self._emptied_at is None else os.O_RDWR
+        access = os.O_RDONLY if self._truncate_at is None else os.O_RDWR
         try:
             handle = os.open(path, access | os.O_NOFOLLOW | os.O_NONBLOCK)
         except FileNotFoundError:
@@ -32,19 +32,19 @@ class Tail:
             return ""
         try:
             status = os.fstat(handle)
-            return self._piece(handle, path, status) if stat.S_ISREG(status.st_mode) else ""
+            return self._read_chunk(handle, path, status) if stat.S_ISREG(status.st_mode) else ""
         finally:
             os.close(handle)
 
-    def _piece(self, handle: int, path: Path, found: os.stat_result) -> str:
+    def _read_chunk(self, handle: int, path: Path, status: os.stat_result) -> str:
         if self._file is None or self._file[0] != path:
-            self._offset = found.st_size
-        elif self._file[1] != found.st_ino or found.st_size < self._offset:
+            self._offset = status.st_size
+        elif self._file[1] != status.st_ino or status.st_size < self._offset:
             self._offset = 0
-        self._file = (path, found.st_ino)
-        data = os.pread(handle, min(LARGEST_PIECE, found.st_size - self._offset), self._offset)
-        self._offset = found.st_size
-        if self._emptied_at is not None and found.st_size >= self._emptied_at:
+        self._file = (path, status.st_ino)
+        data = os.pread(handle, min(MAX_CHUNK_BYTES, status.st_size - self._offset), self._offset)
+        self._offset = status.st_size
+        if self._truncate_at is not None and status.st_size >= self._truncate_at:
             os.ftruncate(handle, 0)
             self._offset = 0
         return data.decode(errors="replace")

@@ -15,19 +15,19 @@ from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.http import exchange
 from trivet.node.services.application.logs import FILES
-from trivet.node.services.metrics.details import opened
+from trivet.node.services.metrics.details import open_details
 from trivet.node.specs.metrics import DETAILS_FILE, WANTED_DIRECTORY
 from trivet.node.specs.web import NGINX_PORT
 
 PAGE_SECONDS = 120.0
-KEPT_SECONDS = 8.0
+STORE_WAIT_SECONDS = 8.0
 """Maximum time for the recorder to store a request."""
 SEARCHED_BYTES = 256 * 1024 * 1024
 SEARCH_SECONDS = 15.0
-MOST_LINES = 20
+MAX_LINES = 20
 
 
-def profiled(config: NodeConfig, url: str) -> dict[str, object]:
+def profile_url(config: NodeConfig, url: str) -> dict[str, object]:
     """Request a page from this node's nginx as a guest, bypassing all caches. Return the request ID and status."""
     request, parts = os.urandom(16).hex(), urlsplit(url)
     query = "&".join(filter(None, (parts.query, f"trivet-profile={request[:8]}")))
@@ -44,9 +44,9 @@ def profiled(config: NodeConfig, url: str) -> dict[str, object]:
     try:
         with socket.create_connection((config.address, config.terms[NGINX_PORT]), PAGE_SECONDS) as connection:
             response = exchange(connection, "GET", f"{parts.path or '/'}?{query}", headers)
-        deadline = time.monotonic() + KEPT_SECONDS
+        deadline = time.monotonic() + STORE_WAIT_SECONDS
         while time.monotonic() < deadline:
-            with opened(DETAILS_FILE.default) as details:
+            with open_details(DETAILS_FILE.default) as details:
                 if details.request(request):
                     return {"id": request, "status": response.status, "location": response.location}
             time.sleep(0.2)
@@ -55,7 +55,7 @@ def profiled(config: NodeConfig, url: str) -> dict[str, object]:
     raise AgentError(f"{url} returned {response.status} but no profile: PHP did not handle it, or Excimer is missing")
 
 
-def lines_of(request: str, since: float, problems: list[str]) -> Iterator[dict[str, str]]:
+def log_lines(request: str, since: float, problems: list[str]) -> Iterator[dict[str, str]]:
     """Yield the HAProxy and nginx log lines of a request. An incomplete search is appended to ``problems``."""
     journal = ["journalctl", "--quiet", "--output=cat", "--identifier=haproxy", f"--since=@{int(since)}"]
     try:
@@ -65,9 +65,9 @@ def lines_of(request: str, since: float, problems: list[str]) -> Iterator[dict[s
     except AgentError as error:
         problems.append(f"the search of HAProxy's log is incomplete: {error}")
         output = ""
-    yield from ({"log": "haproxy", "line": line} for line in output.splitlines()[:MOST_LINES])
+    yield from ({"log": "haproxy", "line": line} for line in output.splitlines()[:MAX_LINES])
     with contextlib.suppress(FileNotFoundError), FILES["access"].open("rb") as stream:
         stream.seek(max(0, os.fstat(stream.fileno()).st_size - SEARCHED_BYTES))
         suffix = f" {request}\n".encode()
-        lines = [line for line in stream if line.endswith(suffix)][:MOST_LINES]
+        lines = [line for line in stream if line.endswith(suffix)][:MAX_LINES]
         yield from ({"log": "nginx", "line": line.decode(errors="replace").rstrip()} for line in lines)

@@ -11,15 +11,15 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from itertools import accumulate
 
-from trivet.node.services.metrics.samples import Sample, labelled
+from trivet.node.services.metrics.samples import Sample, format_labels
 
 BUCKETS = (0.01, 0.025, 0.05, 0.1, 0.2, 0.35, 0.5, 0.75, 1.0, 1.5, 2.5, 5.0, 10.0, 30.0, math.inf)
 """Upper bounds in seconds."""
-MOST_ROUTES = 200
+MAX_ROUTES = 200
 OTHER = "other"
 ROUTE = re.compile(r"[A-Za-z0-9_/.*][A-Za-z0-9_/.*:-]{0,99}")
 REQUEST_ID = re.compile(r"[0-9a-f][0-9a-f-]{7,63}")
-FAILED = 500
+MIN_FAILED_STATUS = 500
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +45,7 @@ class Transaction:
     """The profile, as deflated collapsed stacks."""
 
 
-def transaction_of(datagram: bytes) -> Transaction | None:
+def parse_datagram(datagram: bytes) -> Transaction | None:
     """Parse a JSON line followed by a profile; return None if invalid. Any application code can send a datagram."""
     header, _, stacks = datagram.partition(b"\n")
     try:
@@ -87,7 +87,7 @@ class Totals:
         self.seconds += item.seconds
         self.cpu_seconds += item.cpu_seconds
         self.memory_bytes += item.memory_bytes
-        self.failed += item.status >= FAILED
+        self.failed += item.status >= MIN_FAILED_STATUS
 
     def samples(self, name: str, labels: str = "") -> Iterator[Sample]:
         for bound, count in zip(BUCKETS, accumulate(self.buckets), strict=True):
@@ -105,11 +105,11 @@ class Routes:
     def __init__(self) -> None:
         self._all = Totals()
         self._routes: dict[str, Totals] = {}
-        self._told: set[str] = set()
+        self._reported: set[str] = set()
         self._at_review: dict[str, float] = {}
 
     def add(self, item: Transaction) -> None:
-        route = item.route if item.route in self._routes or len(self._routes) < MOST_ROUTES else OTHER
+        route = item.route if item.route in self._routes or len(self._routes) < MAX_ROUTES else OTHER
         if route not in self._routes:
             self._routes[route] = Totals()
         self._routes[route].add(item)
@@ -119,18 +119,18 @@ class Routes:
         """Drop the routes idle since the last review. If the table is full, also drop its least busy quarter."""
         spent = {route: totals.seconds - self._at_review.get(route, 0.0) for route, totals in self._routes.items()}
         ranked = sorted(spent, key=spent.__getitem__)
-        least = ranked[: MOST_ROUTES // 4] if len(ranked) >= MOST_ROUTES else []
+        least = ranked[: MAX_ROUTES // 4] if len(ranked) >= MAX_ROUTES else []
         for route in {*least, *(route for route in ranked if not spent[route])}:
             del self._routes[route]
-            self._told.discard(route)
+            self._reported.discard(route)
         self._at_review = {route: totals.seconds for route, totals in self._routes.items()}
 
     def samples(self) -> tuple[list[Sample], list[Sample]]:
         """Return zero samples for new series, and all current samples. Without the zeros, first requests are lost."""
         series = {"": ("php", "", self._all)}
-        series |= {route: ("route", labelled(route=route), totals) for route, totals in self._routes.items()}
-        new = [series[route] for route in series.keys() - self._told]
-        self._told = set(series)
+        series |= {route: ("route", format_labels(route=route), totals) for route, totals in self._routes.items()}
+        new = [series[route] for route in series.keys() - self._reported]
+        self._reported = set(series)
         return (
             [sample for name, labels, _ in new for sample in Totals().samples(name, labels)],
             [sample for name, labels, totals in series.values() for sample in totals.samples(name, labels)],

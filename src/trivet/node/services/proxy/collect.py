@@ -13,69 +13,69 @@ from pathlib import Path
 
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import HAPROXY_SOCKET, NodeConfig
-from trivet.node.health.external import Deadline, unix_dialogue
+from trivet.node.health.external import Deadline, unix_request
 from trivet.node.services.proxy.facts import WRITER_BACKEND, Certificate, ProxiesFacts, ProxyServer
 from trivet.node.specs.gateway import BALANCER_CHECKS_BACKEND, CERTIFICATE_FILE, HAPROXY_FILE
 
-OLDER_TOLERANCE_SECONDS = 2.0
+OUTDATED_TOLERANCE_SECONDS = 2.0
 _STAT_OF_SERVERS = "show stat -1 4 -1"
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> ProxiesFacts:
     del config
-    info = parse_info(unix_dialogue(HAPROXY_SOCKET, "show info\n", deadline))
-    stat = unix_dialogue(HAPROXY_SOCKET, f"{_STAT_OF_SERVERS}\n", deadline)
+    info = parse_info(unix_request(HAPROXY_SOCKET, "show info\n", deadline))
+    stat = unix_request(HAPROXY_SOCKET, f"{_STAT_OF_SERVERS}\n", deadline)
     servers = parse_stat(stat)
-    table = unix_dialogue(HAPROXY_SOCKET, f"show table {WRITER_BACKEND}\n", deadline)
-    certificate = unix_dialogue(HAPROXY_SOCKET, f"show ssl cert {CERTIFICATE_FILE.default}\n", deadline)
+    table = unix_request(HAPROXY_SOCKET, f"show table {WRITER_BACKEND}\n", deadline)
+    certificate = unix_request(HAPROXY_SOCKET, f"show ssl cert {CERTIFICATE_FILE.default}\n", deadline)
     return ProxiesFacts(
         servers=servers,
         sticky_writer=parse_writer(table, servers),
         version=info.get("Version", ""),
         uptime_seconds=(uptime := int(info.get("Uptime_sec", 0))),
-        older_seconds=older(HAPROXY_FILE.default, time.time() - uptime),
+        older_seconds=seconds_outdated(HAPROXY_FILE.default, time.time() - uptime),
         certificate=parse_certificate(certificate),
         checked_seconds=parse_checked(stat),
     )
 
 
-def older(path: Path, began: float) -> float:
+def seconds_outdated(path: Path, started: float) -> float:
     """Return how many seconds after a process started its file was modified, or 0 if it was not.
 
     Args:
         started: Epoch seconds, computed from an uptime in whole seconds.
     """
     try:
-        seconds = path.stat().st_mtime - began
+        seconds = path.stat().st_mtime - started
     except OSError:
         return 0.0
-    return round(seconds, 1) if seconds > OLDER_TOLERANCE_SECONDS else 0.0
+    return round(seconds, 1) if seconds > OUTDATED_TOLERANCE_SECONDS else 0.0
 
 
-def parse_info(answer: str) -> dict[str, str]:
+def parse_info(response: str) -> dict[str, str]:
     """Parse ``show info``: one ``name: value`` per line."""
-    pairs = (line.split(":", 1) for line in answer.splitlines() if ":" in line)
+    pairs = (line.split(":", 1) for line in response.splitlines() if ":" in line)
     return {name.strip(): value.strip() for name, value in pairs}
 
 
-def parse_certificate(answer: str) -> Certificate | None:
+def parse_certificate(response: str) -> Certificate | None:
     """Parse ``show ssl cert FILE``, which has OpenSSL's date format. Return None if there is no certificate."""
-    fields = parse_info(answer)
+    fields = parse_info(response)
     if "notAfter" not in fields:
         return None
     ends = calendar.timegm(time.strptime(fields["notAfter"], "%b %d %H:%M:%S %Y GMT"))
     return Certificate(ends=float(ends), self_signed=fields.get("Issuer") == fields.get("Subject"))
 
 
-def parse_stat(answer: str) -> tuple[ProxyServer, ...]:
+def parse_stat(response: str) -> tuple[ProxyServer, ...]:
     """Parse ``show stat`` for servers: CSV whose header starts with ``# ``."""
-    rows = csv.DictReader(io.StringIO(answer.removeprefix("# ").strip()))
+    rows = csv.DictReader(io.StringIO(response.removeprefix("# ").strip()))
     return tuple(
         ProxyServer(
             backend=row["pxname"],
             server=row["svname"],
             server_id=int(row["sid"]),
-            status=status_word(row["status"], row["weight"]),
+            status=effective_status(row["status"], row["weight"]),
             backup=row["bck"] == "1",
             sessions=int(row["scur"] or 0),
             queue=int(row["qcur"] or 0),
@@ -85,24 +85,24 @@ def parse_stat(answer: str) -> tuple[ProxyServer, ...]:
     )
 
 
-def parse_checked(answer: str) -> int | None:
+def parse_checked(response: str) -> int | None:
     """Return the seconds since a balancer's last check, from ``show stat``. ``lastsess`` is -1 without a session."""
-    rows = csv.DictReader(io.StringIO(answer.removeprefix("# ").strip()))
+    rows = csv.DictReader(io.StringIO(response.removeprefix("# ").strip()))
     ages = (int(row["lastsess"]) for row in rows if row["pxname"] == BALANCER_CHECKS_BACKEND.default)
     return min((age for age in ages if age >= 0), default=None)
 
 
-def status_word(status: str, weight: str) -> str:
+def effective_status(status: str, weight: str) -> str:
     """Return HAProxy's status, or ``DRAIN`` for a server that its agent drained (``UP`` with weight 0)."""
     return "DRAIN" if status.startswith("UP") and weight == "0" else status
 
 
-def parse_writer(answer: str, servers: tuple[ProxyServer, ...]) -> str | None:
+def parse_writer(response: str, servers: tuple[ProxyServer, ...]) -> str | None:
     """Return the server in the writer's stick table, or None if the table is empty."""
-    return sticky_server(answer, {item.server_id: item.server for item in servers if item.backend == WRITER_BACKEND})
+    return sticky_server(response, {item.server_id: item.server for item in servers if item.backend == WRITER_BACKEND})
 
 
-def sticky_server(answer: str, names: Mapping[int, str]) -> str | None:
+def sticky_server(response: str, names: Mapping[int, str]) -> str | None:
     """Return the name of the server in the output of ``show table``, or None if the table is empty.
 
     The key (the server's name) takes precedence over the id, which is local to one HAProxy.
@@ -110,7 +110,7 @@ def sticky_server(answer: str, names: Mapping[int, str]) -> str | None:
     Args:
         names: The backend's server names, by id.
     """
-    for line in answer.splitlines():
+    for line in response.splitlines():
         # The key is "-" if the entry was set by id through the runtime API.
         if (key := re.search(r"\bserver_key=(\S+)", line)) and key[1] != "-":
             return key[1]

@@ -22,18 +22,18 @@ from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.services.proxy.half_closed import end_half_closed
 from trivet.node.services.proxy.haproxy import (
-    ANSWER_SECONDS,
     BACKEND_SERVICES,
     CHECK_PORT,
-    DRAINED_ANSWER,
-    HANDOVER_BACKEND,
+    DRAINED_RESPONSE,
     HOLD_PORTS,
     HOLD_SERVER,
+    RESPONSE_TIMEOUT_SECONDS,
     STICKY_BACKEND,
+    SWITCHOVER_BACKEND,
     Runtime,
     Server,
     entry_commands,
-    former_workers,
+    list_old_workers,
     parse_entry,
     parse_stat,
     real_servers,
@@ -45,7 +45,7 @@ from trivet.node.specs.registry import BACKENDS
 CONFIGURATION = gateway.HAPROXY_FILE.default
 STATE_FILE = gateway.HAPROXY_STATE_FILE.default
 """Read by HAProxy when it reloads (``server-state-file``)."""
-UNSAVED = {"srv_check_port": "0", "srv_check_addr": "-", "srv_agent_addr": "-", "srv_agent_port": "0"}
+UNCHANGED_FIELDS = {"srv_check_port": "0", "srv_check_addr": "-", "srv_agent_addr": "-", "srv_agent_port": "0"}
 """Values that mark fields of the saved state as unchanged at run time."""
 SETTLE_SECONDS = 5.0
 """How long a release waits for HAProxy to see exactly one primary."""
@@ -102,10 +102,10 @@ def _names(text: str) -> tuple[str, ...]:
 def run_hold(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     """Hold a backend. Idempotent. The agent releases a hold that exceeds its limit."""
     runtime = Runtime()
-    runtime.tell(f"set server {HANDOVER_BACKEND}/{args.backend} state maint")
+    runtime.tell(f"set server {SWITCHOVER_BACKEND}/{args.backend} state maint")
     deadline = time.monotonic() + args.wait
     while (remaining := in_flight(runtime, args.backend)) and time.monotonic() < deadline:
-        for worker in (runtime, *former_workers()):
+        for worker in (runtime, *list_old_workers()):
             end_half_closed(worker, real_servers(parse_stat(worker.ask(stat_command(args.backend))), args.backend))
         time.sleep(POLL_SECONDS)
     return {"backend": args.backend, "held": True, "in_flight": remaining}
@@ -113,11 +113,11 @@ def run_hold(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, 
 
 def in_flight(runtime: Runtime, backend: str) -> int:
     """Count a backend's active connections: in HAProxy, in its old workers, and through the hold port."""
-    workers = (runtime, *former_workers())
+    workers = (runtime, *list_old_workers())
     servers = [
         item for worker in workers for item in real_servers(parse_stat(worker.ask(stat_command(backend))), backend)
     ]
-    held = ask_agent("held") or {}
+    held = query_local_agent("held") or {}
     spliced: dict[str, int] = held.get(backend, {}).get("spliced", {})
     return sum(item.sessions for item in servers) + sum(spliced.values())
 
@@ -138,7 +138,7 @@ def release(runtime: Runtime, backend: str, ready: Sequence[str], maint: Sequenc
         AgentError: The server lists are invalid, or HAProxy rejected a command.
     """
     if BACKENDS[backend].any_server:
-        runtime.tell(f"set server {HANDOVER_BACKEND}/{backend} state ready")
+        runtime.tell(f"set server {SWITCHOVER_BACKEND}/{backend} state ready")
         return {"backend": backend, "held": False, "settled": True, "writer": None}
     names = {item.name for item in real_servers(parse_stat(runtime.ask(stat_command(backend))), backend)}
     if unknown := {*ready, *maint} - names:
@@ -150,15 +150,17 @@ def release(runtime: Runtime, backend: str, ready: Sequence[str], maint: Sequenc
     for name in ready:
         runtime.tell(f"set server {backend}/{name} state ready")
     if backend != STICKY_BACKEND and len(ready) == 1:
-        _believe(runtime, backend, ready[0], names)
-    settled = settle(lambda: real_servers(parse_stat(runtime.ask(stat_command(backend))), backend), backend, ready)
+        _set_primary(runtime, backend, ready[0], names)
+    settled = wait_for_primary(
+        lambda: real_servers(parse_stat(runtime.ask(stat_command(backend))), backend), backend, ready
+    )
     if backend == STICKY_BACKEND:
         move_entry(runtime, ready)
-    runtime.tell(f"set server {HANDOVER_BACKEND}/{backend} state ready")
-    return {"backend": backend, "held": False, "settled": settled, "writer": writer(runtime)}
+    runtime.tell(f"set server {SWITCHOVER_BACKEND}/{backend} state ready")
+    return {"backend": backend, "held": False, "settled": settled, "writer": sticky_writer(runtime)}
 
 
-def _believe(runtime: Runtime, backend: str, primary: str, names: set[str]) -> None:
+def _set_primary(runtime: Runtime, backend: str, primary: str, names: set[str]) -> None:
     """Set the primary in HAProxy without waiting a second for its checks. The checks still correct a wrong value.
 
     Mark the others down first: with no primary, connections are held, but with two, writes could be lost.
@@ -168,13 +170,13 @@ def _believe(runtime: Runtime, backend: str, primary: str, names: set[str]) -> N
     runtime.tell(f"set server {backend}/{primary} health up")
 
 
-def settle(
-    look: Callable[[], list[Server]], backend: str, ready: Sequence[str], seconds: float = SETTLE_SECONDS
+def wait_for_primary(
+    list_servers: Callable[[], list[Server]], backend: str, ready: Sequence[str], seconds: float = SETTLE_SECONDS
 ) -> bool:
     """Wait until a ready server is up and, in a single-primary backend, no other is. Return false on timeout."""
     deadline = time.monotonic() + seconds
     while True:
-        up = {item.name for item in look() if item.up}
+        up = {item.name for item in list_servers() if item.up}
         if up & {*ready} and (backend == STICKY_BACKEND or len(up) == 1):
             return True
         if time.monotonic() >= deadline:
@@ -194,7 +196,7 @@ def move_entry(runtime: Runtime, ready: Sequence[str]) -> None:
             runtime.tell(command)
 
 
-def writer(runtime: Runtime) -> str | None:
+def sticky_writer(runtime: Runtime) -> str | None:
     """Return the database writer in this node's stick table."""
     servers = real_servers(parse_stat(runtime.ask(stat_command(STICKY_BACKEND))), STICKY_BACKEND)
     return parse_entry(runtime.ask(f"show table {STICKY_BACKEND}"), servers)
@@ -205,9 +207,9 @@ def run_sessions(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[s
     servers = parse_stat(Runtime().ask(stat_command(args.backend or "-1")))
     sessions: dict[str, dict[str, int]] = {}
     for item in servers:
-        if item.backend != HANDOVER_BACKEND:
+        if item.backend != SWITCHOVER_BACKEND:
             sessions.setdefault(item.backend, {})[item.name] = item.sessions
-    held = ask_agent("held") or {}
+    held = query_local_agent("held") or {}
     return {"sessions": sessions, "held": {name: held[name] for name in held if name in sessions}}
 
 
@@ -219,13 +221,17 @@ def run_wait(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, 
     runtime = Runtime()
     deadline = time.monotonic() + args.timeout
     if args.idle_in:
-        _give_nothing_new(runtime, args.server)
+        _apply_drain(runtime, args.server)
     while True:
-        servers = _called(runtime, args.server)
-        reason = not_used(servers, _here(runtime, args.used_in)) if args.used_in else not_idle(servers, args.idle_in)
+        servers = _servers_named(runtime, args.server)
+        reason = (
+            unused_reason(servers, _existing_backends(runtime, args.used_in))
+            if args.used_in
+            else not_idle_reason(servers, args.idle_in)
+        )
         if args.idle_in:
-            old_workers = [(worker, _called(worker, args.server)) for worker in former_workers()]
-            reason = reason or _busy(
+            old_workers = [(worker, _servers_named(worker, args.server)) for worker in list_old_workers()]
+            reason = reason or _describe_sessions(
                 [item for _worker, worker_servers in old_workers for item in worker_servers], args.idle_in
             )
         if not reason or time.monotonic() >= deadline:
@@ -236,17 +242,17 @@ def run_wait(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, 
         time.sleep(WAIT_POLL_SECONDS)
 
 
-def _here(runtime: Runtime, backends: Sequence[str]) -> list[str]:
+def _existing_backends(runtime: Runtime, backends: Sequence[str]) -> list[str]:
     """Filter the backends to those that this HAProxy has. A web node's has no public backends."""
     known = {item.backend for item in parse_stat(runtime.ask(stat_command()))}
     return [name for name in backends if name in known]
 
 
-def _called(worker: Runtime, name: str) -> list[Server]:
+def _servers_named(worker: Runtime, name: str) -> list[Server]:
     return [item for item in parse_stat(worker.ask(stat_command())) if item.name == name]
 
 
-def _give_nothing_new(runtime: Runtime, server: str) -> None:
+def _apply_drain(runtime: Runtime, server: str) -> None:
     """Set the server's weight to 0 wherever its agent reports it as drained, ahead of the next agent check.
 
     If the agent reports no drain or does not respond, the other proxies keep using the server. It is then left
@@ -258,24 +264,24 @@ def _give_nothing_new(runtime: Runtime, server: str) -> None:
         if item.name != server or item.state != "UP" or service is None:
             continue
         if service not in responses:
-            responses[service] = agent_answer(service, item.endpoint[0])
-        if responses[service] == DRAINED_ANSWER:
+            responses[service] = query_agent(service, item.endpoint[0])
+        if responses[service] == DRAINED_RESPONSE:
             runtime.tell(f"set server {item.backend}/{item.name} weight 0%")
 
 
-def not_used(servers: Sequence[Server], backends: Sequence[str]) -> str:
+def unused_reason(servers: Sequence[Server], backends: Sequence[str]) -> str:
     """Describe the backends in which the server is not up. Return an empty string if it is up in all."""
     states = {item.backend: item.state for item in servers}
     return ", ".join(f"{name} {states.get(name, 'missing')}" for name in backends if states.get(name) != "UP")
 
 
-def not_idle(servers: Sequence[Server], backends: Sequence[str]) -> str:
+def not_idle_reason(servers: Sequence[Server], backends: Sequence[str]) -> str:
     """Describe why a server is not idle: it is up in any backend, or has sessions in one of ``backends``."""
     used = [f"{item.backend} UP" for item in servers if item.state == "UP"]
-    return ", ".join(filter(None, [*used, _busy(servers, backends)]))
+    return ", ".join(filter(None, [*used, _describe_sessions(servers, backends)]))
 
 
-def _busy(servers: Sequence[Server], backends: Sequence[str]) -> str:
+def _describe_sessions(servers: Sequence[Server], backends: Sequence[str]) -> str:
     """Describe the sessions in these backends. Return an empty string if there are none."""
     return ", ".join(
         f"{item.backend}: {item.sessions} sessions" for item in servers if item.sessions and item.backend in backends
@@ -297,9 +303,9 @@ def run_states(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[st
                 "check": item.check,
             }
             for item in servers
-            if item.backend != HANDOVER_BACKEND and item.name != HOLD_SERVER
+            if item.backend != SWITCHOVER_BACKEND and item.name != HOLD_SERVER
         ],
-        "held": {item.name: not item.up for item in servers if item.backend == HANDOVER_BACKEND},
+        "held": {item.name: not item.up for item in servers if item.backend == SWITCHOVER_BACKEND},
         "writer": parse_entry(runtime.ask(f"show table {STICKY_BACKEND}"), real_servers(servers, STICKY_BACKEND)),
     }
 
@@ -309,12 +315,12 @@ def run_save(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str,
 
     Otherwise that worker treats every server as healthy until its first check, and would use replicas as primaries.
     """
-    endpoints = configured_places(CONFIGURATION.read_text(encoding="utf-8"))
-    replace_file(STATE_FILE, still_true(Runtime().ask("show servers state"), endpoints), sync=False)
+    endpoints = configured_endpoints(CONFIGURATION.read_text(encoding="utf-8"))
+    replace_file(STATE_FILE, filter_server_state(Runtime().ask("show servers state"), endpoints), sync=False)
     return {"saved": str(STATE_FILE)}
 
 
-def configured_places(configuration: str) -> dict[tuple[str, str], str]:
+def configured_endpoints(configuration: str) -> dict[tuple[str, str], str]:
     """Return each server's ``address:port`` in an HAProxy configuration, by backend and name."""
     endpoints = {}
     backend = ""
@@ -326,7 +332,7 @@ def configured_places(configuration: str) -> dict[tuple[str, str], str]:
     return endpoints
 
 
-def still_true(state: str, places: Mapping[tuple[str, str], str]) -> str:
+def filter_server_state(state: str, endpoints: Mapping[tuple[str, str], str]) -> str:
     """Filter a server state dump to the servers whose address has not changed.
 
     HAProxy treats saved ports as runtime changes, which override a changed configuration. So a server that moved loses
@@ -337,24 +343,24 @@ def still_true(state: str, places: Mapping[tuple[str, str], str]) -> str:
     kept = lines[:2]  # The format version and the column names.
     for line in lines[2:]:
         fields = dict(zip(names, line.split(), strict=False))
-        endpoint = places.get((fields.get("be_name", ""), fields.get("srv_name", "")))
+        endpoint = endpoints.get((fields.get("be_name", ""), fields.get("srv_name", "")))
         if endpoint and endpoint == f"{fields.get('srv_addr')}:{fields.get('srv_port')}":
-            kept.append(" ".join((fields | UNSAVED).values()))
+            kept.append(" ".join((fields | UNCHANGED_FIELDS).values()))
     return "\n".join(kept) + "\n"
 
 
-def ask_agent(question: str) -> Any:
+def query_local_agent(request: str) -> Any:
     """Send a request to this node's agent, and return its JSON response or None."""
     with contextlib.suppress(ValueError):
-        return json.loads(agent_answer(question, "127.0.0.1") or "null")
+        return json.loads(query_agent(request, "127.0.0.1") or "null")
     return None
 
 
-def agent_answer(question: str, address: str) -> str | None:
+def query_agent(request: str, address: str) -> str | None:
     """Send a request to an agent's check port, and return the response line or None."""
     try:
-        with socket.create_connection((address, CHECK_PORT), timeout=ANSWER_SECONDS) as connection:
-            connection.sendall(f"{question}\n".encode())
+        with socket.create_connection((address, CHECK_PORT), timeout=RESPONSE_TIMEOUT_SECONDS) as connection:
+            connection.sendall(f"{request}\n".encode())
             with connection.makefile("rb") as file:
                 return file.readline().decode(errors="replace").strip()
     except OSError:

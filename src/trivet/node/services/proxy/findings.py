@@ -6,11 +6,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from trivet.node.health.cluster import Cluster, listed
+from trivet.node.health.cluster import Cluster, join_names
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.proxy.facts import HOLD_SWITCHES, ProxiesFacts
 
-_COMING = re.compile(r"DOWN \d+/\d+")
+_RISING = re.compile(r"DOWN \d+/\d+")
 """A server that is down but has passed some of the checks needed to come up."""
 _EXPLAINED = ("down", "coming")
 _PROBLEMS = {
@@ -57,7 +57,7 @@ def _problem(status: str | None) -> str | None:
         return "maintenance"
     if status.startswith("DRAIN"):
         return "drained"
-    if _COMING.match(status):
+    if _RISING.match(status):
         return "coming"
     if status.startswith(("DOWN", "NOLB")):
         return "down"
@@ -67,7 +67,7 @@ def _problem(status: str | None) -> str | None:
 def _finding(cluster: Cluster, service: str, backend: str, node: str, problem: str, seen_by: list[str]) -> Finding:
     state, description = _PROBLEMS[problem]
     by_drain = problem in ("drained", "maintenance") and cluster.drain(service, node) is not None
-    reason = f"HAProxy on {listed(seen_by)} {description} in {backend}"
+    reason = f"HAProxy on {join_names(seen_by)} {description} in {backend}"
     command = cluster.on(seen_by[0], "trivet-agent proxy states")
     return Finding(service, node, State.BUSY if by_drain else state, reason, command, by_drain=by_drain)
 

@@ -4,12 +4,12 @@
 from __future__ import annotations
 
 from trivet.node.common.flag_files import UNKNOWN_OWNER
-from trivet.node.common.listed_flags import Config, FlagKind, Listed
+from trivet.node.common.listed_flags import Config, FlagKind, ListedFlag
 from trivet.node.health.external import Deadline, unit_state
 from trivet.node.services.proxy.haproxy import (
-    HANDOVER_BACKEND,
     HELD_BY_RUN,
     HOLD_LIMITS,
+    SWITCHOVER_BACKEND,
     Runtime,
     parse_stat,
     stat_command,
@@ -18,13 +18,13 @@ from trivet.node.services.proxy.haproxy import (
 SYSTEMD_SECONDS = 5.0
 
 
-def look_holds(_config: Config) -> list[Listed]:
+def list_holds(_config: Config) -> list[ListedFlag]:
     """List the held backends. Their owner is not recorded, because the agent releases overdue holds anyway."""
     if unit_state("haproxy.service", Deadline(SYSTEMD_SECONDS)) in ("inactive", "failed", "masked"):
         return []  # Holds exist only in HAProxy's memory.
-    switches = parse_stat(Runtime().ask(stat_command(HANDOVER_BACKEND)))
+    switches = parse_stat(Runtime().ask(stat_command(SWITCHOVER_BACKEND)))
     return [
-        Listed(
+        ListedFlag(
             kind="hold",
             subject=switch.name,
             owner=UNKNOWN_OWNER,
@@ -38,8 +38,8 @@ def look_holds(_config: Config) -> list[Listed]:
 
 
 def undo_hold(backend: str, _config: Config) -> str:
-    Runtime().tell(f"set server {HANDOVER_BACKEND}/{backend} state ready")
+    Runtime().tell(f"set server {SWITCHOVER_BACKEND}/{backend} state ready")
     return "released"
 
 
-FLAGS = {"hold": FlagKind(look_holds, undo_hold)}
+FLAGS = {"hold": FlagKind(list_holds, undo_hold)}

@@ -24,40 +24,44 @@ SOCKETS = Path("/proc/net/tcp")
 def end_half_closed(runtime: Runtime, servers: Collection[Server], sockets: Path = SOCKETS) -> int:
     """Close the half-closed sessions with these servers, and return their number."""
     busy = [server for server in servers if server.sessions]
-    closed_endpoints = left_by(sockets.read_text(encoding="ascii"), {server.endpoint for server in busy})
+    closed_endpoints = closed_by_servers(sockets.read_text(encoding="ascii"), {server.endpoint for server in busy})
     if not closed_endpoints:
         return 0
     backends = {server.backend for server in busy}
-    sessions = sessions_of(runtime.ask("show sess all"), backends, closed_endpoints)
+    sessions = find_sessions(runtime.ask("show sess all"), backends, closed_endpoints)
     for session in sessions:
         # Ignore the response: the session may have ended already.
         runtime.ask(f"shutdown session {session}")
     return len(sessions)
 
 
-def left_by(table: str, servers: Collection[tuple[str, int]]) -> set[str]:
+def closed_by_servers(table: str, servers: Collection[tuple[str, int]]) -> set[str]:
     """Return the local ``address:port`` of each connection that one of these servers has closed.
 
     Args:
         table: The content of ``/proc/net/tcp`` (IPv4).
     """
     rows = (line.split() for line in table.splitlines()[1:])
-    return {"{}:{}".format(*_place(row[1])) for row in rows if row[3] == _CLOSE_WAIT and _place(row[2]) in servers}
+    return {
+        "{}:{}".format(*_parse_endpoint(row[1]))
+        for row in rows
+        if row[3] == _CLOSE_WAIT and _parse_endpoint(row[2]) in servers
+    }
 
 
-def _place(text: str) -> tuple[str, int]:
+def _parse_endpoint(text: str) -> tuple[str, int]:
     """Parse the kernel's hexadecimal ``address:port``. The address is in host byte order."""
     address, _, port = text.partition(":")
     return socket.inet_ntoa(struct.pack("=I", int(address, 16))), int(port, 16)
 
 
-def sessions_of(answer: str, backends: Collection[str], ends: Collection[str]) -> list[str]:
+def find_sessions(response: str, backends: Collection[str], local_endpoints: Collection[str]) -> list[str]:
     """Return the sessions in ``show sess all`` that connect to these backends from these local endpoints."""
     sessions = []
     session = ""
-    for line in answer.splitlines():
+    for line in response.splitlines():
         if match := _SESSION.match(line):
             session = match[1]
-        elif (match := _BACKEND.match(line)) and match[1] in backends and match[2] in ends:
+        elif (match := _BACKEND.match(line)) and match[1] in backends and match[2] in local_endpoints:
             sessions.append(session)
     return sessions

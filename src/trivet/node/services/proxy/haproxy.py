@@ -27,9 +27,9 @@ BACKEND_SERVICES = {name: backend.asks for name, backend in BACKENDS.items()}
 No drain flag applies to a Redis primary, because it has no substitute. A node switches its primaries over before it is
 drained, but Sentinel may promote it again at any time if the primary's node dies.
 """
-DRAINED_ANSWER = "up 0%"
-TAKING_ANSWER = "up 100%"
-HANDOVER_BACKEND = gateway.HANDOVER_BACKEND
+DRAINED_RESPONSE = "up 0%"
+ACTIVE_RESPONSE = "up 100%"
+SWITCHOVER_BACKEND = gateway.SWITCHOVER_BACKEND
 """Has one server as a switch for each backend in HOLD_PORTS. Maintenance sends new connections to the hold port."""
 HOLD_SERVER = "hold"
 HOLD_LIMITS = {name: backend.hold_limit_seconds for name, backend in BACKENDS.items() if backend.hold}
@@ -37,7 +37,7 @@ HOLD_LIMITS = {name: backend.hold_limit_seconds for name, backend in BACKENDS.it
 
 A switchover's own timeout is shorter (``trivet.changes.rollout.steps``)."""
 HELD_BY_RUN = frozenset(name for name, backend in BACKENDS.items() if backend.held_by_run)
-ANSWER_SECONDS = 2.0
+RESPONSE_TIMEOUT_SECONDS = 2.0
 
 
 @dataclass(frozen=True)
@@ -97,7 +97,7 @@ class Runtime:
         response = bytearray()
         try:
             with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
-                connection.settimeout(ANSWER_SECONDS)
+                connection.settimeout(RESPONSE_TIMEOUT_SECONDS)
                 connection.connect(str(self.path))
                 connection.sendall(f"{command}\n".encode())
                 # Otherwise the master would wait for another command.
@@ -110,10 +110,10 @@ class Runtime:
 
     def tell(self, command: str) -> None:
         """Send a command that prints nothing on success."""
-        refused(command, self.ask(command))
+        raise_if_rejected(command, self.ask(command))
 
 
-class FormerWorker(Runtime):
+class OldWorker(Runtime):
     """A worker that a reload replaced and that still serves its clients. Commands reach it through the master."""
 
     def __init__(self, process: int, master: Path) -> None:
@@ -126,16 +126,16 @@ class FormerWorker(Runtime):
         return "" if response.startswith("Can't find the target PID") else response
 
 
-def former_workers(master: Path = gateway.HAPROXY_MASTER_SOCKET.default) -> list[FormerWorker]:
+def list_old_workers(master: Path = gateway.HAPROXY_MASTER_SOCKET.default) -> list[OldWorker]:
     """Return the old workers that are still running. They live for at most ``haproxy_reload_grace_seconds``."""
     listing = Runtime(master).ask("show proc").partition("# old workers\n")[2].partition("#")[0]
-    return [FormerWorker(int(line.split()[0]), master) for line in listing.splitlines() if line.strip()]
+    return [OldWorker(int(line.split()[0]), master) for line in listing.splitlines() if line.strip()]
 
 
-def refused(command: str, answer: str) -> None:
+def raise_if_rejected(command: str, response: str) -> None:
     """Raise ``AgentError`` if a command that should print nothing has output."""
-    if answer.strip():
-        raise AgentError(f"HAProxy rejected `{command}`: {answer.strip().splitlines()[0]}")
+    if response.strip():
+        raise AgentError(f"HAProxy rejected `{command}`: {response.strip().splitlines()[0]}")
 
 
 def stat_command(backend: str = "-1") -> str:
@@ -143,9 +143,9 @@ def stat_command(backend: str = "-1") -> str:
     return f"show stat {backend} 4 -1"
 
 
-def parse_stat(answer: str) -> list[Server]:
+def parse_stat(response: str) -> list[Server]:
     """Parse ``show stat`` for servers, in configuration order."""
-    rows = csv.DictReader(io.StringIO(answer.removeprefix("# ").strip()))
+    rows = csv.DictReader(io.StringIO(response.removeprefix("# ").strip()))
     try:
         return [
             Server(
@@ -171,9 +171,9 @@ def real_servers(servers: Iterable[Server], backend: str) -> list[Server]:
     return [item for item in servers if item.backend == backend and item.name != HOLD_SERVER]
 
 
-def parse_entry(answer: str, servers: Sequence[Server]) -> str | None:
+def parse_entry(response: str, servers: Sequence[Server]) -> str | None:
     """Return the name of the server in the output of ``show table``, or None if the table is empty."""
-    return sticky_server(answer, {item.number: item.name for item in servers})
+    return sticky_server(response, {item.number: item.name for item in servers})
 
 
 def entry_commands(server: Server) -> tuple[str, str]:

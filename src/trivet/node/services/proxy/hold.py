@@ -21,16 +21,16 @@ from pathlib import Path
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import HAPROXY_SOCKET
 from trivet.node.services.proxy.haproxy import (
-    ANSWER_SECONDS,
-    HANDOVER_BACKEND,
+    RESPONSE_TIMEOUT_SECONDS,
     STICKY_BACKEND,
+    SWITCHOVER_BACKEND,
     Server,
     choose,
     entry_commands,
     parse_entry,
     parse_stat,
+    raise_if_rejected,
     real_servers,
-    refused,
     stat_command,
 )
 from trivet.node.specs.registry import BACKENDS
@@ -51,7 +51,7 @@ REQUESTS_PER_PROCESSOR = 2
 """Held requests are released this many at a time, plus one for each newer request that a server is processing.
 Releasing all at once would make servers with cold caches fail their health checks. With a fixed number, newer requests
 would take nearly all the capacity."""
-TURN_SECONDS = 5.0
+SLOT_SECONDS = 5.0
 """A released request that takes longer than this no longer delays the next one."""
 POLL_SECONDS = 0.05
 WATCH_SECONDS = 0.5
@@ -67,7 +67,7 @@ TRY_AGAIN = (
 )
 """The response to a request that times out, exceeds the limit, or has no server to wait for."""
 
-AskPeers = Callable[[], Awaitable[list[str | None]]]
+QueryPeerWriters = Callable[[], Awaitable[list[str | None]]]
 """Returns each other node's writer: a name, "" if it has none yet, or None if it did not respond."""
 
 log = logging.getLogger(__name__)
@@ -81,7 +81,7 @@ class AsyncRuntime:
 
     async def ask(self, command: str) -> str:
         try:
-            async with asyncio.timeout(ANSWER_SECONDS):
+            async with asyncio.timeout(RESPONSE_TIMEOUT_SECONDS):
                 reader, writer = await asyncio.open_unix_connection(str(self.path))
                 try:
                     writer.write(f"{command}\n".encode())
@@ -92,10 +92,10 @@ class AsyncRuntime:
             raise AgentError(f"HAProxy is not responding on {self.path}: {error}") from error
 
     async def tell(self, command: str) -> None:
-        refused(command, await self.ask(command))
+        raise_if_rejected(command, await self.ask(command))
 
 
-def elect(servers: Sequence[Server], answers: Sequence[str | None], waited: float) -> Server | None:
+def elect(servers: Sequence[Server], peer_writers: Sequence[str | None], waited: float) -> Server | None:
     """Choose the writer for a node whose stick table is empty. Return None if it is too early to decide.
 
     The other nodes' choice takes precedence, so that a freshly started node does not move the cluster's writer.
@@ -104,10 +104,10 @@ def elect(servers: Sequence[Server], answers: Sequence[str | None], waited: floa
         peer_writers: The result of :data:`QueryPeerWriters`.
         waited: Seconds since the first attempt.
     """
-    names = Counter(name for name in answers if name)
+    names = Counter(name for name in peer_writers if name)
     if names:
         return choose(servers, max(sorted(names), key=lambda name: names[name]))
-    if None in answers and waited < PEERS_SECONDS:
+    if None in peer_writers and waited < PEERS_SECONDS:
         return None
     return choose(servers)
 
@@ -115,7 +115,7 @@ def elect(servers: Sequence[Server], answers: Sequence[str | None], waited: floa
 class HoldPort:
     """The hold port of one backend, and its connections."""
 
-    def __init__(self, backend: str, port: int, runtime: AsyncRuntime, ask_peers: AskPeers) -> None:
+    def __init__(self, backend: str, port: int, runtime: AsyncRuntime, ask_peers: QueryPeerWriters) -> None:
         self.backend = backend
         self.port = port
         self._runtime = runtime
@@ -124,9 +124,9 @@ class HoldPort:
         self._seconds = REQUEST_SECONDS if self._any_server else max(HOLD_SECONDS, BACKENDS[backend].hold_limit_seconds)
         self._limit = HELD_REQUESTS_LIMIT if self._any_server else HELD_LIMIT
         self._queue = asyncio.Lock()
-        self._turns = 0
-        self._turn_ended = asyncio.Event()
-        self._answer: asyncio.Future[tuple[Server, ...]] | None = None
+        self._used_slots = 0
+        self._slot_freed = asyncio.Event()
+        self._pending_poll: asyncio.Future[tuple[Server, ...]] | None = None
         self._connections: set[asyncio.Task[None]] = set()
         self._spliced: dict[asyncio.Task[None], str] = {}
         self._watcher: asyncio.Task[None] | None = None
@@ -151,35 +151,35 @@ class HoldPort:
                     continue
                 task = asyncio.create_task(self._handle(client))
                 self._connections.add(task)
-                task.add_done_callback(self._forget)
+                task.add_done_callback(self._remove_connection)
 
-    def _forget(self, task: asyncio.Task[None]) -> None:
+    def _remove_connection(self, task: asyncio.Task[None]) -> None:
         self._connections.discard(task)
         self._spliced.pop(task, None)
-        if self._answer and len(self._connections) == len(self._spliced):
-            self._answer.cancel()
+        if self._pending_poll and len(self._connections) == len(self._spliced):
+            self._pending_poll.cancel()
 
     async def _handle(self, client: socket.socket) -> None:
         """Hold a connection, then splice it. Always close it at the end."""
         with client, contextlib.suppress(OSError, TimeoutError, asyncio.CancelledError):
             client.setblocking(False)
             client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            if (seconds := await self._patience()) <= 0:
+            if (seconds := await self._hold_timeout()) <= 0:
                 self._refuse(client)
                 return
             with contextlib.ExitStack() as slot:
                 try:
                     async with asyncio.timeout(self._seconds):
                         if self._any_server:
-                            await self._begin_turn()
-                            slot.callback(self._end_turn)
+                            await self._acquire_slot()
+                            slot.callback(self._release_slot)
                         # The overload limit covers only the wait for a server, not the wait behind earlier requests.
-                        async with asyncio.timeout(None if seconds == self._seconds else await self._patience()):
+                        async with asyncio.timeout(None if seconds == self._seconds else await self._hold_timeout()):
                             name, server = await self._connect()
                 except TimeoutError:
                     self._refuse(client)
                     raise
-                asyncio.get_running_loop().call_later(TURN_SECONDS, slot.close)
+                asyncio.get_running_loop().call_later(SLOT_SECONDS, slot.close)
                 with server:
                     task = asyncio.current_task()
                     assert task is not None
@@ -187,30 +187,30 @@ class HoldPort:
                     self._watch()
                     await splice(client, server)
 
-    async def _begin_turn(self) -> None:
+    async def _acquire_slot(self) -> None:
         """Wait until one more held request may be released, in the order of arrival."""
         min_slots = REQUESTS_PER_PROCESSOR * (os.cpu_count() or 1)
         async with self._queue:
-            self._turn_ended.clear()
-            while self._turns >= min_slots and await self._newer_requests() <= self._turns - min_slots:
+            self._slot_freed.clear()
+            while self._used_slots >= min_slots and await self._newer_requests() <= self._used_slots - min_slots:
                 with contextlib.suppress(TimeoutError):
                     async with asyncio.timeout(WATCH_SECONDS):
-                        await self._turn_ended.wait()
-                self._turn_ended.clear()
-            self._turns += 1
+                        await self._slot_freed.wait()
+                self._slot_freed.clear()
+            self._used_slots += 1
 
-    def _end_turn(self) -> None:
-        self._turns -= 1
-        self._turn_ended.set()
+    def _release_slot(self) -> None:
+        self._used_slots -= 1
+        self._slot_freed.set()
 
     async def _newer_requests(self) -> int:
         """Count the requests that HAProxy has sent directly to usable servers."""
         try:
-            return sum(server.sessions for server in await self._look(0.0))
+            return sum(server.sessions for server in await self._usable_servers(0.0))
         except AgentError:
             return 0
 
-    async def _patience(self) -> float:
+    async def _hold_timeout(self) -> float:
         """Return how long a new connection may be held. Requests do not wait for dead servers."""
         if not self._any_server:
             return self._seconds
@@ -226,7 +226,7 @@ class HoldPort:
         return max((OVERLOAD_SECONDS - item.unchanged_seconds for item in servers if item.is_late), default=0.0)
 
     async def _is_held(self) -> bool:
-        switches = parse_stat(await self._runtime.ask(stat_command(HANDOVER_BACKEND)))
+        switches = parse_stat(await self._runtime.ask(stat_command(SWITCHOVER_BACKEND)))
         return any(item.name == self.backend and not item.up for item in switches)
 
     async def _servers(self) -> list[Server]:
@@ -242,7 +242,7 @@ class HoldPort:
         """Wait for a usable server, and return its name and a connection to it."""
         loop = asyncio.get_running_loop()
         while True:
-            chosen = random.choice(await self._chosen())
+            chosen = random.choice(await self._wait_for_servers())
             connection = socket.socket()
             try:
                 connection.setblocking(False)
@@ -257,23 +257,23 @@ class HoldPort:
                 connection.close()
                 raise
 
-    async def _chosen(self) -> tuple[Server, ...]:
+    async def _wait_for_servers(self) -> tuple[Server, ...]:
         """Wait for usable servers. All waiting connections share one poll."""
-        if self._answer is None or self._answer.done():
-            self._answer = asyncio.ensure_future(self._poll())
-        return await asyncio.shield(self._answer)
+        if self._pending_poll is None or self._pending_poll.done():
+            self._pending_poll = asyncio.ensure_future(self._poll())
+        return await asyncio.shield(self._pending_poll)
 
     async def _poll(self) -> tuple[Server, ...]:
         started = time.monotonic()
         while True:
             try:
-                if servers := await self._look(time.monotonic() - started):
+                if servers := await self._usable_servers(time.monotonic() - started):
                     return servers
             except AgentError as error:
                 log.debug("%s", error)
             await asyncio.sleep(POLL_SECONDS)
 
-    async def _look(self, waited: float) -> tuple[Server, ...]:
+    async def _usable_servers(self, waited: float) -> tuple[Server, ...]:
         """Return the servers that HAProxy could use now. There are none while the backend is held."""
         if await self._is_held():
             return ()

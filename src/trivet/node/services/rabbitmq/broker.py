@@ -14,12 +14,12 @@ import subprocess
 from dataclasses import dataclass
 from typing import Any
 
-from trivet.node.health.external import NoAnswer, NotRunning, silent_end
+from trivet.node.health.external import NoAnswer, NotRunning, describe_exit
 from trivet.node.specs.rabbitmq import HOME
 
 PROGRAM = "erl_call"
 """Reads the Erlang cookie from its home directory, so only root and the broker's user can run queries."""
-_WRAPPED = """\
+_JSON_WRAPPER = """\
 io:put_chars(rabbit_json:encode(
   try #{{<<"said">> => (fun() -> {expression} end)()}}
   catch throw:{{refused, Why}} -> #{{<<"refused">> => iolist_to_binary(Why)}};
@@ -28,7 +28,7 @@ io:put_chars(rabbit_json:encode(
 """
 
 
-class Refused(Exception):
+class BrokerError(Exception):
     """The broker rejected or failed an operation."""
 
 
@@ -48,14 +48,14 @@ class Broker:
             NoAnswer: it did not respond in time.
             BrokerError: the expression raised an exception or called ``throw({refused, Message})``.
         """
-        output = self._call(_WRAPPED.format(expression=expression), seconds)
+        output = self._call(_JSON_WRAPPER.format(expression=expression), seconds)
         try:
             response = json.loads(output)
         except ValueError:
             raise NoAnswer(f"invalid response from {self.node}: {output[:200]!r}") from None
         if "said" in response:
             return response["said"]
-        raise Refused(str(response.get("refused") or response.get("failed")))
+        raise BrokerError(str(response.get("refused") or response.get("failed")))
 
     @property
     def command(self) -> list[str]:
@@ -87,7 +87,7 @@ class Broker:
             process.wait()
             raise NoAnswer(f"no response from {self.node} within {seconds:.1f} s") from error
         if process.returncode != 0:
-            raise NotRunning(stderr.strip() or f"{PROGRAM}: {silent_end(process.returncode)}")
+            raise NotRunning(stderr.strip() or f"{PROGRAM}: {describe_exit(process.returncode)}")
         return stdout
 
 

@@ -17,13 +17,13 @@ from pathlib import Path
 from typing import Any
 
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning, run
-from trivet.node.services.rabbitmq import questions
-from trivet.node.services.rabbitmq.broker import Broker, Refused, atom
+from trivet.node.services.rabbitmq import queries
+from trivet.node.services.rabbitmq.broker import Broker, BrokerError, atom
 from trivet.node.specs.rabbitmq import HOME
 
 UNIT = "rabbitmq-server"
-DATA = HOME.default / "mnesia"
-MARK = "trivet-member"
+DATA_DIRECTORY = HOME.default / "mnesia"
+MARKER_FILE = "trivet-member"
 """Created in a broker's data directory once it has formed or joined the cluster."""
 CALL_SECONDS = 3.0
 BOOT_SECONDS = 120.0
@@ -60,7 +60,7 @@ def broker_name(node: str) -> str:
     return f"rabbit@{node}"
 
 
-def why_not_form(members: Iterable[str], reports: Mapping[str, Report]) -> str | None:
+def why_cannot_form(members: Iterable[str], reports: Mapping[str, Report]) -> str | None:
     """Return why a new cluster must not be formed, or None if it may be. Pure."""
     missing = [name for name in members if name not in reports]
     if missing:
@@ -74,7 +74,7 @@ def why_not_form(members: Iterable[str], reports: Mapping[str, Report]) -> str |
 class Member:
     """The local broker as a member of the cluster. ``node`` and ``peers`` are node names."""
 
-    def __init__(self, node: str, peers: Sequence[str], data: Path = DATA) -> None:
+    def __init__(self, node: str, peers: Sequence[str], data: Path = DATA_DIRECTORY) -> None:
         self.node = node
         self.peers = tuple(peers)
         self.name = broker_name(node)
@@ -84,12 +84,12 @@ class Member:
     @property
     def marked(self) -> bool:
         """Whether the data directory has the membership marker."""
-        return (self.directory / MARK).exists()
+        return (self.directory / MARKER_FILE).exists()
 
     def report(self) -> Report:
         """Collect the broker's report. Read-only."""
         status: Mapping[str, Any] = {}
-        with contextlib.suppress(NoAnswer, Refused):
+        with contextlib.suppress(NoAnswer, BrokerError):
             status = self.status()
         members = tuple(sorted(status.get("members") or self._saved_members()))
         non_member_state = "unfinished" if members else "none"
@@ -98,7 +98,7 @@ class Member:
 
     def status(self, seconds: float = CALL_SECONDS) -> Mapping[str, Any]:
         """Run :data:`queries.STATUS` on the broker. Raise NoAnswer or BrokerError if that fails."""
-        status: Mapping[str, Any] = self.broker.evaluate(questions.LOOK, seconds)
+        status: Mapping[str, Any] = self.broker.evaluate(queries.STATUS, seconds)
         return status
 
     def _saved_members(self) -> list[str]:
@@ -134,7 +134,7 @@ class Member:
     def form(self) -> None:
         """Form a new single-node cluster. The caller must have verified that no node has data."""
         if self.report().data == "member":
-            raise Refused(f"cannot form a new cluster: {self.node} already has cluster data")
+            raise BrokerError(f"cannot form a new cluster: {self.node} already has cluster data")
         self._boot()
         self._mark()
 
@@ -143,20 +143,20 @@ class Member:
         for peer in self.peers:
             name = broker_name(peer)
             with contextlib.suppress(NoAnswer):
-                status = Broker(name).evaluate(_IS_MEMBER % MARK, CALL_SECONDS)
+                status = Broker(name).evaluate(_IS_MEMBER % MARKER_FILE, CALL_SECONDS)
                 if status["member"]:
                     clusters[name] = frozenset(status["members"])
         for name, members in clusters.items():
             outsiders = [other for other in clusters if other not in members]
             if outsiders:
-                raise Refused(f"{name} and {', '.join(outsiders)} are in different clusters; resolve this manually")
+                raise BrokerError(f"{name} and {', '.join(outsiders)} are in different clusters; resolve this manually")
         return next(iter(clusters), None)
 
     def _boot(self) -> None:
         _systemctl("start", "--no-block", UNIT)
         deadline = time.monotonic() + BOOT_SECONDS
         while True:
-            with contextlib.suppress(NoAnswer, Refused):
+            with contextlib.suppress(NoAnswer, BrokerError):
                 if self.status()["up"]:
                     return
             if time.monotonic() > deadline:
@@ -167,7 +167,7 @@ class Member:
         self.broker.evaluate(_STOP, JOIN_SECONDS)
         try:
             self.broker.evaluate(_JOIN % {"node": atom(peer)}, JOIN_SECONDS)
-        except Refused as error:
+        except BrokerError as error:
             if "inconsistent_cluster" not in str(error):
                 raise
             # The peers still list the machine that this node replaced. Its data is gone, so remove it.
@@ -177,7 +177,7 @@ class Member:
         self._mark()
 
     def _mark(self) -> None:
-        (self.directory / MARK).touch()
+        (self.directory / MARKER_FILE).touch()
 
     def settle(self, seconds: float) -> tuple[bool, str]:
         """Wait until the broker is a member with a replica of every queue. Return success and the reason if not."""
@@ -189,7 +189,7 @@ class Member:
             if time.monotonic() > deadline:
                 return False, missing
             time.sleep(POLL_SECONDS)
-            with contextlib.suppress(NoAnswer, Refused):
+            with contextlib.suppress(NoAnswer, BrokerError):
                 self.grow()
 
     def not_ready_reason(self) -> str | None:
@@ -198,7 +198,7 @@ class Member:
             return "it is not a cluster member"
         try:
             status = self.status()
-        except (NoAnswer, Refused) as error:
+        except (NoAnswer, BrokerError) as error:
             return str(error)
         if not status["up"]:
             return "it is waiting for its cluster"
@@ -219,7 +219,7 @@ class Member:
         """List the queues that would stop or lose messages without this node. Empty in maintenance mode."""
         if not self.peers or self.status()["maintenance"]:
             return []
-        queues: list[str] = self.broker.evaluate(questions.CRITICAL, CALL_SECONDS)
+        queues: list[str] = self.broker.evaluate(queries.CRITICAL_QUEUES, CALL_SECONDS)
         return queues
 
     def enter_maintenance(self, seconds: float) -> Mapping[str, Any]:
@@ -230,16 +230,17 @@ class Member:
         deadline = time.monotonic() + seconds
         while critical := self.critical_queues():
             if time.monotonic() > deadline:
-                raise Refused(
-                    f"{self.node} is needed by {len(critical)} queues: {', '.join(critical[: questions.SHOWN])}"
+                raise BrokerError(
+                    f"{self.node} is needed by {len(critical)} queues: "
+                    f"{', '.join(critical[: queries.MAX_LISTED_QUEUES])}"
                 )
             time.sleep(POLL_SECONDS)
-        result: Mapping[str, Any] = self.broker.evaluate(_HAND_OVER, JOIN_SECONDS)
+        result: Mapping[str, Any] = self.broker.evaluate(_ENTER_MAINTENANCE, JOIN_SECONDS)
         return result
 
     def leave_maintenance(self) -> Mapping[str, Any]:
         """Leave maintenance mode and rebalance the queue leaders."""
-        result: Mapping[str, Any] = self.broker.evaluate(_TAKE_PART, JOIN_SECONDS)
+        result: Mapping[str, Any] = self.broker.evaluate(_LEAVE_MAINTENANCE, JOIN_SECONDS)
         return result
 
 
@@ -254,7 +255,7 @@ _IS_MEMBER = """
   member => rabbit:is_running() andalso filelib:is_file(filename:join(rabbit_mnesia:dir(), "%s"))}
 """
 # RabbitMQ 3.12 and later have rabbit_db_cluster, which supports stores other than Mnesia and syncs feature flags.
-_HAS_DATABASES = "code:which(rabbit_db_cluster) =/= non_existing"
+_HAS_DB_CLUSTER = "code:which(rabbit_db_cluster) =/= non_existing"
 # A broker counts as running before its boot has returned. Stopping it in between terminates the Erlang VM.
 _STOP = """
 (fun Booted() -> case init:get_status() of {started, _} -> ok; _ -> timer:sleep(100), Booted() end end)(),
@@ -262,7 +263,7 @@ rabbit:stop(), ok
 """
 _JOIN = f"""
 case
-  case {_HAS_DATABASES} of
+  case {_HAS_DB_CLUSTER} of
     true -> rabbit_db_cluster:join(%(node)s, disc);
     false -> rabbit_mnesia:join_cluster(%(node)s, disc)
   end
@@ -273,7 +274,7 @@ of
 end
 """
 _FORGET = f"""
-ok = case {_HAS_DATABASES} of
+ok = case {_HAS_DB_CLUSTER} of
   true -> rabbit_db_cluster:forget_member(%(node)s, false);
   false -> rabbit_mnesia:forget_cluster_node(%(node)s, false)
 end,
@@ -289,7 +290,7 @@ case [{Name, Why} || {Name, {error, _, Why}} <- Grown] of
   Left -> throw({refused, io_lib:format("cannot add a local replica to ~b queues: ~0tp", [length(Left), hd(Left)])})
 end
 """
-_HAND_OVER = f"""
+_ENTER_MAINTENANCE = f"""
 case rabbit_maintenance:is_being_drained_local_read(node()) of
   true -> #{{leaders => 0, connections => 0}};
   false ->
@@ -303,7 +304,7 @@ case rabbit_maintenance:is_being_drained_local_read(node()) of
             rabbit_quorum_queue:transfer_leadership(Q, Next)
         end
       end, lists:zip(lists:seq(1, length(Leaders)), Leaders)),
-    case {questions.HAS_MIRRORS} andalso Others =/= [] of
+    case {queries.HAS_MIRRORS} andalso Others =/= [] of
       true -> rabbit_maintenance:transfer_leadership_of_classic_mirrored_queues(Others);
       false -> ok
     end,
@@ -312,7 +313,7 @@ case rabbit_maintenance:is_being_drained_local_read(node()) of
     #{{leaders => length(Leaders), connections => Connections}}
 end
 """
-_TAKE_PART = """
+_LEAVE_MAINTENANCE = """
 Drained = rabbit_maintenance:is_being_drained_local_read(node()),
 case Drained of true -> ok = rabbit_maintenance:revive(); false -> ok end,
 case rabbit_mnesia:cluster_nodes(running) of

@@ -13,12 +13,12 @@ from typing import Any
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
-from trivet.node.services.rabbitmq.broker import Refused
-from trivet.node.services.rabbitmq.cluster import Member, Report, why_not_form
+from trivet.node.services.rabbitmq.broker import BrokerError
+from trivet.node.services.rabbitmq.cluster import Member, Report, why_cannot_form
 from trivet.node.services.rabbitmq.collect import collect
 from trivet.node.services.rabbitmq.definitions import Definitions, set_limits
 
-SECONDS = 5.0
+TIMEOUT_SECONDS = 5.0
 MIB = 2**20
 
 
@@ -34,68 +34,68 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
         ("take-part", run_take_part, "leave maintenance mode and rebalance the queue leaders"),
         ("grow", run_grow, "add a local replica to every queue"),
     ):
-        commands.add_parser(name, help=help_text).set_defaults(run=_with_clear_errors(run))
+        commands.add_parser(name, help=help_text).set_defaults(run=_wrap_command(run))
     settle = commands.add_parser("settle", help="wait until it is a member with a replica of every queue")
     settle.add_argument("seconds", type=float)
-    settle.set_defaults(run=_with_clear_errors(run_settle))
+    settle.set_defaults(run=_wrap_command(run_settle))
     hand_over = commands.add_parser("hand-over", help="move queue leaders and clients to the other nodes")
     hand_over.add_argument(
         "--wait", type=float, required=True, metavar="SECONDS", help="time to wait until no queue depends on it"
     )
-    hand_over.set_defaults(run=_with_clear_errors(run_hand_over))
+    hand_over.set_defaults(run=_wrap_command(run_hand_over))
     limits = commands.add_parser("limits", help="set its memory and disk limits")
     limits.add_argument("--memory-mib", type=int, required=True)
     limits.add_argument("--disk-mib", type=int, required=True)
-    limits.set_defaults(run=_with_clear_errors(run_limits))
+    limits.set_defaults(run=_wrap_command(run_limits))
 
 
-def _with_clear_errors(run: Any) -> Any:
+def _wrap_command(run: Any) -> Any:
     """Wrap a command to parse the node configuration and convert broker failures to AgentError."""
 
     def wrapper(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
         try:
             result: dict[str, Any] = run(args, NodeConfig.from_mapping(config))
-        except (NoAnswer, Refused) as error:
+        except (NoAnswer, BrokerError) as error:
             raise AgentError(str(error)) from error
         return result
 
     return wrapper
 
 
-def member_of(config: NodeConfig) -> Member:
+def local_member(config: NodeConfig) -> Member:
     return Member(config.name, [member.name for member in config.members if member.name != config.name])
 
 
 def run_state(_args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
     """Return the broker's status. No queue counts as depending on a broker that does not respond."""
-    member = member_of(config)
+    member = local_member(config)
     missing = member.not_ready_reason()
-    facts = collect(config, Deadline(SECONDS))
+    facts = collect(config, Deadline(TIMEOUT_SECONDS))
     needed_by = member.critical_queues() if facts.error is None and facts.up else []
     return {**asdict(facts), "settled": missing is None, "missing": missing, "needed_by": needed_by}
 
 
 def run_report(_args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
-    return asdict(member_of(config).report())
+    return asdict(local_member(config).report())
 
 
 def run_elect(_args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
     reports = {name: Report.from_dict(item) for name, item in json.load(sys.stdin).items()}
-    why_not = why_not_form([member.name for member in config.members], reports)
+    why_not = why_cannot_form([member.name for member in config.members], reports)
     return {"may_form": why_not is None, "why_not": why_not}
 
 
 def run_start(_args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
-    return {"outcome": member_of(config).start()}
+    return {"outcome": local_member(config).start()}
 
 
 def run_form(_args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
-    member_of(config).form()
+    local_member(config).form()
     return {"formed": True}
 
 
 def run_settle(args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
-    settled, missing = member_of(config).settle(args.seconds)
+    settled, missing = local_member(config).settle(args.seconds)
     if not settled:
         raise AgentError(f"RabbitMQ on {config.name} is not ready after {args.seconds:.0f} s: {missing}")
     return {"settled": True}
@@ -103,20 +103,20 @@ def run_settle(args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
 
 def run_apply(_args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
     """Apply the definitions. They are read from standard input because they contain a password."""
-    return {"changed": Definitions(**json.load(sys.stdin)).apply(member_of(config).broker)}
+    return {"changed": Definitions(**json.load(sys.stdin)).apply(local_member(config).broker)}
 
 
 def run_limits(args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
-    return {"changed": set_limits(member_of(config).broker, args.memory_mib * MIB, args.disk_mib * MIB)}
+    return {"changed": set_limits(local_member(config).broker, args.memory_mib * MIB, args.disk_mib * MIB)}
 
 
 def run_hand_over(args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
-    return dict(member_of(config).enter_maintenance(args.wait))
+    return dict(local_member(config).enter_maintenance(args.wait))
 
 
 def run_take_part(_args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
-    return dict(member_of(config).leave_maintenance())
+    return dict(local_member(config).leave_maintenance())
 
 
 def run_grow(_args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
-    return {"grown": member_of(config).grow()}
+    return {"grown": local_member(config).grow()}

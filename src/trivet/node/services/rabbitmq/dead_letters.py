@@ -17,19 +17,19 @@ from __future__ import annotations
 NAME = "trivet-dead-letters"
 """The name of both the queue and its exchange, in the application's virtual host."""
 POLICY = "trivet-quorum"
-RETURNS = 1000
+DELIVERY_LIMIT = 1000
 """Redeliveries before a message is dead-lettered."""
-NEVER = 2**31 - 1
+MAX_DELIVERY_LIMIT = 2**31 - 1
 """The limit for queues without a dead letter exchange.
 
 Not -1 (unlimited): RabbitMQ 4.0 would then log a policy change for every queue every five seconds.
 """
 
-DROPS = "(element(1, string:to_integer(rabbit_misc:version())) >= 4)"
+HAS_DEFAULT_LIMIT = "(element(1, string:to_integer(rabbit_misc:version())) >= 4)"
 """Erlang expression: whether the broker has a default delivery limit."""
 
-KEEP = f"""
-case {DROPS} of
+APPLY = f"""
+case {HAS_DEFAULT_LIMIT} of
   false -> [];
   true ->
     Letters = <<"{NAME}">>,
@@ -38,8 +38,9 @@ case {DROPS} of
     % Match only the delivery limit: rejected and expired messages are still discarded.
     Binding = {{binding, Exchange, <<>>, Queue,
       [{{<<"x-match">>, longstr, <<"all-with-x">>}}, {{<<"x-last-death-reason">>, longstr, <<"delivery_limit">>}}]}},
-    Aside = {{<<"^(?!{NAME}$)">>, [{{<<"delivery-limit">>, {RETURNS}}}, {{<<"dead-letter-exchange">>, Letters}}]}},
-    Last = {{<<".*">>, [{{<<"delivery-limit">>, {NEVER}}}]}},
+    Aside = {{<<"^(?!{NAME}$)">>, [{{<<"delivery-limit">>, {DELIVERY_LIMIT}}},
+        {{<<"dead-letter-exchange">>, Letters}}]}},
+    Last = {{<<".*">>, [{{<<"delivery-limit">>, {MAX_DELIVERY_LIMIT}}}]}},
     Same = fun
       (not_found, _) -> false;
       (Policy, {{Pattern, Definition}}) ->

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from trivet.node.services.rabbitmq import dead_letters
 from trivet.node.services.rabbitmq.broker import Broker, binary
 
-SECONDS = 90.0
+TIMEOUT_SECONDS = 90.0
 """RabbitMQ waits up to 45 s for a new virtual host to start on all nodes."""
 MIRRORED = "classic_mirrored"
 QUEUE_TYPES = ("quorum", MIRRORED)
@@ -34,7 +34,7 @@ class Definitions:
 
     def apply(self, broker: Broker) -> list[str]:
         """Apply the configuration to the broker's cluster and return what changed."""
-        changed: list[str] = broker.evaluate(self._expression(), SECONDS)
+        changed: list[str] = broker.evaluate(self._expression(), TIMEOUT_SECONDS)
         return changed
 
     def _expression(self) -> str:
@@ -49,12 +49,12 @@ class Definitions:
             "Mirrored": "true" if mirrored else "false",
         }
         bindings = "".join(f"{name} = {value},\n" for name, value in values.items())
-        return f"{bindings}{_APPLY} ++ {dead_letters.KEEP}"
+        return f"{bindings}{_APPLY} ++ {dead_letters.APPLY}"
 
 
 def set_limits(broker: Broker, memory_bytes: int, disk_bytes: int) -> list[str]:
     """Set a running broker's memory and disk limits, and return what changed."""
-    changed: list[str] = broker.evaluate(_LIMITS % {"memory": memory_bytes, "disk": disk_bytes}, SECONDS)
+    changed: list[str] = broker.evaluate(_LIMITS % {"memory": memory_bytes, "disk": disk_bytes}, TIMEOUT_SECONDS)
     return changed
 
 

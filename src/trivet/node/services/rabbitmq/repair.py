@@ -7,67 +7,69 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.common.repair import Repair, Up
-from trivet.node.common.symptom import DISTURBED_LOOKS, KILL, OUTAGE_LOOKS, Remedy, Symptom, View, hung, stopped
+from trivet.node.common.repair import Repair, UpServers
+from trivet.node.common.symptom import KILL, OUTAGE_CHECKS, TRANSIENT_CHECKS, RepairAction, Symptom, View, hung, stopped
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import NoAnswer
 from trivet.node.health.facts import NodeFacts
-from trivet.node.services.rabbitmq.broker import Refused
+from trivet.node.services.rabbitmq.broker import BrokerError
 from trivet.node.services.rabbitmq.cluster import UNIT, Member, broker_name
 from trivet.node.services.rabbitmq.facts import RabbitmqFacts
 
 JOIN = "join brokers"
 GROW = "grow queues"
-TAKE_PART = "take clients"
+LEAVE_MAINTENANCE = "take clients"
 SERVICE = "rabbitmq"
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
     broker = view.own.of(RabbitmqFacts)
     yield from stopped(view, SERVICE, (UNIT,))
-    yield from hung(view, SERVICE, (UNIT,), broker.error, serves)
+    yield from hung(view, SERVICE, (UNIT,), broker.error, is_serving)
     if broker.error is not None or view.state(UNIT) != "active":
         return
-    peers = {broker_name(name) for name, facts in view.peers.items() if serves(facts)}
+    peers = {broker_name(name) for name, facts in view.peers.items() if is_serving(facts)}
     majority = 2 * len(peers) > len(view.config.members)
     if not broker.up:
         if majority:
-            yield _outside("paused", "is not serving, although its peers are", DISTURBED_LOOKS, Remedy(KILL, (UNIT,)))
+            yield _membership_symptom(
+                "paused", "is not serving, although its peers are", TRANSIENT_CHECKS, RepairAction(KILL, (UNIT,))
+            )
     elif majority and not peers & set(broker.members):
-        yield _outside("not joined", "has not joined its peers' cluster", OUTAGE_LOOKS, Remedy(JOIN))
+        yield _membership_symptom("not joined", "has not joined its peers' cluster", OUTAGE_CHECKS, RepairAction(JOIN))
     elif set(broker.partitions) & peers:
         reason = f"was partitioned from {', '.join(broker.partitions)} and has not been restarted since"
-        yield _outside("cut off", reason, OUTAGE_LOOKS, Remedy(KILL, (UNIT,)))
+        yield _membership_symptom("cut off", reason, OUTAGE_CHECKS, RepairAction(KILL, (UNIT,)))
     else:
-        yield from _inside(broker)
+        yield from _member_symptoms(broker)
 
 
-def serves(facts: NodeFacts) -> bool:
+def is_serving(facts: NodeFacts) -> bool:
     """Return whether a node's broker accepts messages."""
     broker = facts.of(RabbitmqFacts)
     return broker.error is None and broker.up and not broker.maintenance
 
 
-def _outside(problem: str, reason: str, looks: int, remedy: Remedy) -> Symptom:
+def _membership_symptom(problem: str, reason: str, checks: int, remedy: RepairAction) -> Symptom:
     return Symptom(
-        service=SERVICE, subject=UNIT, problem=problem, reason=f"the broker {reason}", looks=looks, remedy=remedy,
+        service=SERVICE, subject=UNIT, problem=problem, reason=f"the broker {reason}", looks=checks, remedy=remedy,
         alone=True,
     )  # fmt: skip
 
 
-def _inside(broker: RabbitmqFacts) -> Iterator[Symptom]:
+def _member_symptoms(broker: RabbitmqFacts) -> Iterator[Symptom]:
     """Yield the problems of a broker that is in its cluster. Drained services never get here."""
     if broker.maintenance:
         reason = "the broker is in maintenance mode and accepts no clients"
         yield Symptom(
-            service=SERVICE, subject=UNIT, problem="aside", reason=reason, looks=DISTURBED_LOOKS,
-            remedy=Remedy(TAKE_PART),
+            service=SERVICE, subject=UNIT, problem="aside", reason=reason, looks=TRANSIENT_CHECKS,
+            remedy=RepairAction(LEAVE_MAINTENANCE),
         )  # fmt: skip
     elif broker.not_member.count:
         reason = f"queues without a local replica: {broker.not_member.count}"
         yield Symptom(
-            service=SERVICE, subject="queues", problem="no copy", reason=reason, looks=OUTAGE_LOOKS,
-            remedy=Remedy(GROW),
+            service=SERVICE, subject="queues", problem="no copy", reason=reason, looks=OUTAGE_CHECKS,
+            remedy=RepairAction(GROW),
         )  # fmt: skip
 
 
@@ -78,7 +80,7 @@ def _member(config: NodeConfig) -> Member:
 def _join(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
     try:
         outcome = _member(config).start()
-    except (NoAnswer, Refused) as error:
+    except (NoAnswer, BrokerError) as error:
         raise AgentError(str(error)) from error
     if outcome != "joined":
         raise AgentError(f"the broker has data from a separate cluster ({outcome}); resolve this manually")
@@ -88,21 +90,23 @@ def _join(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any
 def _grow(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
     try:
         grown = _member(config).grow()
-    except (NoAnswer, Refused) as error:
+    except (NoAnswer, BrokerError) as error:
         raise AgentError(str(error)) from error
     return f"added a local replica to {len(grown)} queues"
 
 
-def _take_part(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
+def _leave_maintenance(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
     try:
         _member(config).leave_maintenance()
-    except (NoAnswer, Refused) as error:
+    except (NoAnswer, BrokerError) as error:
         raise AgentError(str(error)) from error
     return "the broker accepts clients again"
 
 
-def _unserved(config: NodeConfig, up: Up) -> tuple[str, ...]:
+def _down_backends(config: NodeConfig, up: UpServers) -> tuple[str, ...]:
     return up.misses(config.name, SERVICE)
 
 
-REPAIR = Repair(symptoms=symptoms, acts={JOIN: _join, GROW: _grow, TAKE_PART: _take_part}, unserved=_unserved)
+REPAIR = Repair(
+    symptoms=symptoms, acts={JOIN: _join, GROW: _grow, LEAVE_MAINTENANCE: _leave_maintenance}, unserved=_down_backends
+)

@@ -5,11 +5,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.node.health.cluster import COMING_OR_GOING, Cluster, Rules, listed, times
+from trivet.node.health.cluster import TRANSITIONAL_STATES, Cluster, Rules, format_count, join_names
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.proxy.findings import server_findings
 from trivet.node.services.rabbitmq.cluster import UNIT, broker_name
-from trivet.node.services.rabbitmq.dead_letters import NAME, RETURNS
+from trivet.node.services.rabbitmq.dead_letters import DELIVERY_LIMIT, NAME
 from trivet.node.services.rabbitmq.facts import Queues, RabbitmqFacts
 
 SERVICE = "rabbitmq"
@@ -18,37 +18,37 @@ SERVICE = "rabbitmq"
 def findings(cluster: Cluster) -> Iterator[Finding]:
     node_findings: list[Finding] = []
     for node, facts in cluster.members():
-        node_findings += _of_node(cluster, node, facts.of(RabbitmqFacts))
+        node_findings += _check_node(cluster, node, facts.of(RabbitmqFacts))
     yield from node_findings
-    yield from _of_members(cluster)
-    yield from _of_leaders(cluster)
-    yield from _of_dead_letters(cluster)
+    yield from _check_members(cluster)
+    yield from _check_leaders(cluster)
+    yield from _check_dead_letters(cluster)
     yield from server_findings(cluster, SERVICE, (SERVICE,), node_findings)
 
 
-def _of_node(cluster: Cluster, node: str, broker: RabbitmqFacts) -> Iterator[Finding]:
-    if unreachable := cluster.silent(SERVICE, node, broker, UNIT, broker.unit):
+def _check_node(cluster: Cluster, node: str, broker: RabbitmqFacts) -> Iterator[Finding]:
+    if unreachable := cluster.unresponsive_finding(SERVICE, node, broker, UNIT, broker.unit):
         yield unreachable
     elif not broker.up:
         # The unit is "activating" while the broker starts.
-        state = State.BUSY if broker.unit in COMING_OR_GOING else State.BROKEN
+        state = State.BUSY if broker.unit in TRANSITIONAL_STATES else State.BROKEN
         reason = "is not serving: it is waiting for its cluster or cannot reach a majority"
         yield Finding(SERVICE, node, state, reason, cluster.logs(node, UNIT))
     else:
-        yield from _of_serving(cluster, node, broker)
+        yield from _check_serving_broker(cluster, node, broker)
 
 
-def _of_serving(cluster: Cluster, node: str, broker: RabbitmqFacts) -> Iterator[Finding]:
+def _check_serving_broker(cluster: Cluster, node: str, broker: RabbitmqFacts) -> Iterator[Finding]:
     command = cluster.on(node, "trivet-agent rabbitmq state")
     if broker.maintenance:
         resume_command = cluster.on(node, "trivet-agent rabbitmq take-part")
         yield Finding(SERVICE, node, State.BROKEN, "is in maintenance mode and accepts no clients", resume_command)
         return
     if broker.partitions:
-        reason = f"was partitioned from {listed(broker.partitions)} and has not been restarted since"
+        reason = f"was partitioned from {join_names(broker.partitions)} and has not been restarted since"
         yield Finding(SERVICE, node, State.BROKEN, reason, cluster.on(node, f"systemctl restart {UNIT}"))
     if broker.alarms:
-        reason = f"publishers are blocked by a resource alarm: {listed(broker.alarms)}"
+        reason = f"publishers are blocked by a resource alarm: {join_names(broker.alarms)}"
         yield Finding(SERVICE, node, State.BROKEN, reason, cluster.on(node, "rabbitmq-diagnostics alarms"))
     for state, queues, description in (
         (State.BROKEN, broker.stopped, "is not running its replica of"),
@@ -56,20 +56,20 @@ def _of_serving(cluster: Cluster, node: str, broker: RabbitmqFacts) -> Iterator[
         (State.BUSY, broker.unsynchronised, "has unsynchronized mirrors for"),
     ):
         if queues.count:
-            yield Finding(SERVICE, node, state, f"{description} {_counted(queues)}", command)
+            yield Finding(SERVICE, node, state, f"{description} {_describe_queues(queues)}", command)
 
 
-def _counted(queues: Queues) -> str:
-    return f"{times(queues.count, 'queue')} ({queues})"
+def _describe_queues(queues: Queues) -> str:
+    return f"{format_count(queues.count, 'queue')} ({queues})"
 
 
-def _of_members(cluster: Cluster) -> Iterator[Finding]:
+def _check_members(cluster: Cluster) -> Iterator[Finding]:
     """Check that every broker lists exactly the expected members and sees all of them running."""
     expected = {broker_name(node.name) for node in cluster.expectation.nodes}
-    views = {node: facts.of(RabbitmqFacts) for node, facts in cluster.members() if _serves(facts.of(RabbitmqFacts))}
+    views = {node: facts.of(RabbitmqFacts) for node, facts in cluster.members() if _is_serving(facts.of(RabbitmqFacts))}
     for node, broker in views.items():
         if set(broker.members) != expected:
-            reason = f"its cluster has {listed(broker.members)}; it should have {listed(frozenset(expected))}"
+            reason = f"its cluster has {join_names(broker.members)}; it should have {join_names(frozenset(expected))}"
             command = cluster.on(node, "trivet-agent rabbitmq state")
             yield Finding(SERVICE, node, State.BROKEN, reason, command)
     unseen = {node: expected - set(broker.running) for node, broker in views.items()}
@@ -81,36 +81,36 @@ def _of_members(cluster: Cluster) -> Iterator[Finding]:
         if any(broker_name(node.name) in names for names in unseen.values())
     )
     transitioning = frozenset(
-        node for node, facts in cluster.members() if facts.of(RabbitmqFacts).unit in COMING_OR_GOING
+        node for node, facts in cluster.members() if facts.of(RabbitmqFacts).unit in TRANSITIONAL_STATES
     )
     reporters = [node for node, names in unseen.items() if names]
-    reason = f"{listed(absent)} is down according to {listed(reporters)}"
+    reason = f"{join_names(absent)} is down according to {join_names(reporters)}"
     yield Finding(
         SERVICE, None, cluster.absence(SERVICE, absent, transitioning), reason, cluster.logs(min(absent), UNIT)
     )
 
 
-def _serves(broker: RabbitmqFacts) -> bool:
+def _is_serving(broker: RabbitmqFacts) -> bool:
     return broker.error is None and broker.up
 
 
-def _of_leaders(cluster: Cluster) -> Iterator[Finding]:
+def _check_leaders(cluster: Cluster) -> Iterator[Finding]:
     """Report leaderless queues once, from the broker that sees the most."""
-    views = {node: facts.of(RabbitmqFacts) for node, facts in cluster.members() if _serves(facts.of(RabbitmqFacts))}
+    views = {node: facts.of(RabbitmqFacts) for node, facts in cluster.members() if _is_serving(facts.of(RabbitmqFacts))}
     active = {node: broker for node, broker in views.items() if not broker.maintenance}
     if not active:
         return
     node = max(active, key=lambda name: active[name].leaderless.count)
     if (queues := active[node].leaderless).count:
-        reason = f"{_counted(queues)} without a leader: publishing and consuming are blocked"
+        reason = f"{_describe_queues(queues)} without a leader: publishing and consuming are blocked"
         yield Finding(SERVICE, None, State.BROKEN, reason, cluster.on(node, "trivet-agent rabbitmq state"))
 
 
-def _of_dead_letters(cluster: Cluster) -> Iterator[Finding]:
+def _check_dead_letters(cluster: Cluster) -> Iterator[Finding]:
     """Report dead letters. This is informational: no message is lost, and no change needs to wait."""
     counts = {node: facts.of(RabbitmqFacts).dead_letters for node, facts in cluster.members()}
     if count := max(counts.values(), default=0):
-        reason = f"{times(count, 'message')} moved to the queue {NAME} after {RETURNS} redeliveries"
+        reason = f"{format_count(count, 'message')} moved to the queue {NAME} after {DELIVERY_LIMIT} redeliveries"
         yield Finding(SERVICE, None, State.HEALTHY, reason, "to requeue them, see docs/how-to/options.md")
 
 

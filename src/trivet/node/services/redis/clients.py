@@ -6,17 +6,17 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Collection, Iterator, Mapping
 
-from trivet.node.common.clients import Seen
+from trivet.node.common.clients import ClientConnection
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
-from trivet.node.services.redis.collect import RedisClient, RedisRefusal
+from trivet.node.services.redis.collect import RedisClient, RedisReplyError
 from trivet.node.specs.redis import INSTANCES
 
-SECONDS = 2.0
+TIMEOUT_SECONDS = 2.0
 IDLE_SECONDS = 1
 """Minimum idle time before a connection is closed. Redis counts whole seconds."""
 _TYPES = ("normal", "pubsub")
-_HARMLESS = frozenset("Nu")
+_STATELESS_FLAGS = frozenset("Nu")
 """Flags of a client that is neither blocked nor subscribed; ``u`` marks a Unix socket connection."""
 _STATES = {
     "b": "blocked in a command",
@@ -26,36 +26,39 @@ _STATES = {
 }
 
 
-def read(line: str) -> dict[str, str]:
+def parse_client(line: str) -> dict[str, str]:
     """Parse one line of ``CLIENT LIST``."""
     return dict(item.partition("=")[::2] for item in line.split())
 
 
-def is_free(client: Mapping[str, str]) -> bool:
+def is_safe_to_close(client: Mapping[str, str]) -> bool:
     """Return whether Redis can close the connection without losing anything; the client will reconnect."""
     watches = client.get("cmd") == "watch" or client.get("watch", "0") != "0"
     unread = client.get("qbuf", "0") != "0"
     idle = int(client.get("idle", 0)) >= IDLE_SECONDS
-    return idle and set(client["flags"]) <= _HARMLESS and client.get("multi") == "-1" and not watches and not unread
+    return (
+        idle and set(client["flags"]) <= _STATELESS_FLAGS and client.get("multi") == "-1" and not watches and not unread
+    )
 
 
-def is_customer(client: Mapping[str, str]) -> bool:
+def is_application_client(client: Mapping[str, str]) -> bool:
     """Return whether the client is neither a Sentinel nor this agent."""
     return not client.get("name", "").startswith("sentinel-") and client.get("cmd") != "client|list"
 
 
-def words(client: Mapping[str, str], names: Mapping[str, str]) -> str:
+def describe_client(client: Mapping[str, str], node_names: Mapping[str, str]) -> str:
     """Describe a client and its state. ``node_names`` maps addresses to node names."""
     address = client["addr"].rpartition(":")[0]
     label = f" «{client['name']}»" if client.get("name") else ""
     last_command = client.get("cmd", "").replace("|", " ").upper()
     return (
-        f"client{label} from {names.get(address, address)} (connection {client['id']}): {', '.join(_keeps(client))} "
+        f"client{label} from {node_names.get(address, address)} (connection {client['id']}): "
+        f"{', '.join(_describe_state(client))} "
         f"for {client.get('idle', '?')} s, last command {last_command}"
     )
 
 
-def _keeps(client: Mapping[str, str]) -> Iterator[str]:
+def _describe_state(client: Mapping[str, str]) -> Iterator[str]:
     states = [label for flag, label in _STATES.items() if flag in client["flags"]]
     yield from states or ["idle"]
 
@@ -68,30 +71,30 @@ class InstanceClients:
         self._port = node.terms[INSTANCES[instance]]
         self._names = {member.address: member.name for member in node.members}
 
-    def list_connections(self) -> list[Seen]:
+    def list_connections(self) -> list[ClientConnection]:
         """List the application's connections."""
-        with self._client() as client:
+        with self._connect() as client:
             try:
                 lines = [line for kind in _TYPES for line in client.text("CLIENT", "LIST", "TYPE", kind).splitlines()]
-            except RedisRefusal as error:
+            except RedisReplyError as error:
                 raise NoAnswer(str(error)) from error
         return [
-            Seen(
+            ClientConnection(
                 number=int(item["id"]),
-                free=is_free(item),
-                words=words(item, self._names),
+                free=is_safe_to_close(item),
+                words=describe_client(item, self._names),
                 age=float(item.get("age", 0)),
             )
-            for item in map(read, lines)
-            if is_customer(item)
+            for item in map(parse_client, lines)
+            if is_application_client(item)
         ]
 
     def close_connections(self, numbers: Collection[int]) -> None:
         """Close these connections, ignoring those that have already ended."""
-        with self._client() as client:
+        with self._connect() as client:
             for number in numbers:
-                with contextlib.suppress(RedisRefusal):
+                with contextlib.suppress(RedisReplyError):
                     client.ask("CLIENT", "KILL", "ID", str(number))
 
-    def _client(self) -> RedisClient:
-        return RedisClient(self._node.address, self._port, self._node.redis_password, Deadline(SECONDS))
+    def _connect(self) -> RedisClient:
+        return RedisClient(self._node.address, self._port, self._node.redis_password, Deadline(TIMEOUT_SECONDS))

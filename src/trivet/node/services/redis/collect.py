@@ -11,14 +11,14 @@ from typing import Self
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning, tcp_connection
-from trivet.node.health.parallel import ASSEMBLY_SECONDS, together
+from trivet.node.health.parallel import ASSEMBLY_SECONDS, run_parallel
 from trivet.node.services.redis.facts import RedisFacts, RedisInstance, RedisReplica, SentinelView
 from trivet.node.specs.redis import INSTANCES, SENTINEL_PORT
 
 Reply = str | int | list["Reply"] | None
 
 
-class RedisRefusal(Exception):
+class RedisReplyError(Exception):
     """An error reply. Its text starts with the error code, such as ``NOQUORUM``."""
 
 
@@ -32,7 +32,7 @@ class RedisClient:
     """
 
     def __init__(self, address: str, port: int, password: str, deadline: Deadline) -> None:
-        self._place = f"{address}:{port}"
+        self._endpoint = f"{address}:{port}"
         self._deadline = deadline
         self._socket = tcp_connection(address, port, deadline)
         self._buffer = b""
@@ -48,11 +48,11 @@ class RedisClient:
     def _authenticate(self, password: str) -> None:
         try:
             self.ask("AUTH", password)
-        except RedisRefusal as error:
+        except RedisReplyError as error:
             # A Sentinel may have no password.
             if "without any password configured" not in str(error):
                 self._socket.close()
-                raise NoAnswer(f"{self._place}: {error}") from error
+                raise NoAnswer(f"{self._endpoint}: {error}") from error
 
     def ask(self, *words: str) -> Reply:
         """Send one command and return its reply."""
@@ -63,40 +63,40 @@ class RedisClient:
         try:
             self._socket.settimeout(self._deadline.call())
             self._socket.sendall(b"".join(parts))
-            return self._reply()
+            return self._read_reply()
         except OSError as error:
-            raise NoAnswer(f"{self._place}: {error}") from error
+            raise NoAnswer(f"{self._endpoint}: {error}") from error
 
     def text(self, *words: str) -> str:
         """Send a command and return its string reply."""
         reply = self.ask(*words)
         if not isinstance(reply, str):
-            raise NoAnswer(f"{self._place}: expected a string reply to {words[0]}, got {type(reply).__name__}")
+            raise NoAnswer(f"{self._endpoint}: expected a string reply to {words[0]}, got {type(reply).__name__}")
         return reply
 
-    def _reply(self) -> Reply:
-        line = self._line()
+    def _read_reply(self) -> Reply:
+        line = self._read_line()
         kind, rest = line[:1], line[1:]
         if kind == "+":
             return rest
         if kind == "-":
-            raise RedisRefusal(rest)
+            raise RedisReplyError(rest)
         if kind == ":":
             return int(rest)
         if kind == "$":
             length = int(rest)
-            return None if length < 0 else self._exactly(length)
+            return None if length < 0 else self._read_bulk(length)
         if kind == "*":
-            return None if int(rest) < 0 else [self._reply() for _ in range(int(rest))]
-        raise NoAnswer(f"{self._place}: invalid Redis protocol reply")
+            return None if int(rest) < 0 else [self._read_reply() for _ in range(int(rest))]
+        raise NoAnswer(f"{self._endpoint}: invalid Redis protocol reply")
 
-    def _line(self) -> str:
+    def _read_line(self) -> str:
         while b"\r\n" not in self._buffer:
             self._receive()
         line, _, self._buffer = self._buffer.partition(b"\r\n")
         return line.decode(errors="replace")
 
-    def _exactly(self, length: int) -> str:
+    def _read_bulk(self, length: int) -> str:
         while len(self._buffer) < length + 2:
             self._receive()
         data, self._buffer = self._buffer[:length], self._buffer[length + 2 :]
@@ -106,7 +106,7 @@ class RedisClient:
         self._socket.settimeout(self._deadline.call())
         chunk = self._socket.recv(65536)
         if not chunk:
-            raise NoAnswer(f"{self._place}: connection closed by the server")
+            raise NoAnswer(f"{self._endpoint}: connection closed by the server")
         self._buffer += chunk
 
 
@@ -116,26 +116,26 @@ def collect(config: NodeConfig, deadline: Deadline) -> RedisFacts:
     for name, port in INSTANCES.items():
         queries[f"redis: instance {name}"] = partial(instance_facts, config, config.terms[port], deadline)
         queries[f"redis: Sentinel of {name}"] = partial(sentinel_view, config, name, deadline)
-    results = together(queries, deadline.left() - ASSEMBLY_SECONDS)
+    results = run_parallel(queries, deadline.left() - ASSEMBLY_SECONDS)
     return RedisFacts(
-        instances={name: _instance(results[f"redis: instance {name}"]) for name in INSTANCES},
-        sentinels={name: _view(results[f"redis: Sentinel of {name}"]) for name in INSTANCES},
+        instances={name: _as_instance(results[f"redis: instance {name}"]) for name in INSTANCES},
+        sentinels={name: _as_sentinel_view(results[f"redis: Sentinel of {name}"]) for name in INSTANCES},
     )
 
 
-def _instance(answer: RedisInstance | SentinelView | NoAnswer) -> RedisInstance:
-    return answer if isinstance(answer, RedisInstance) else RedisInstance(error=str(answer))
+def _as_instance(result: RedisInstance | SentinelView | NoAnswer) -> RedisInstance:
+    return result if isinstance(result, RedisInstance) else RedisInstance(error=str(result))
 
 
-def _view(answer: RedisInstance | SentinelView | NoAnswer) -> SentinelView:
-    return answer if isinstance(answer, SentinelView) else SentinelView(error=str(answer))
+def _as_sentinel_view(result: RedisInstance | SentinelView | NoAnswer) -> SentinelView:
+    return result if isinstance(result, SentinelView) else SentinelView(error=str(result))
 
 
 def instance_facts(config: NodeConfig, port: int, deadline: Deadline) -> RedisInstance:
     try:
         with RedisClient(config.address, port, config.redis_password, deadline) as client:
             return parse_instance(client.text("INFO"))
-    except (NoAnswer, RedisRefusal) as error:
+    except (NoAnswer, RedisReplyError) as error:
         return RedisInstance(error=str(error), down=isinstance(error, NotRunning))
 
 
@@ -143,18 +143,18 @@ def sentinel_view(config: NodeConfig, name: str, deadline: Deadline) -> Sentinel
     """Query the local Sentinel about one instance."""
     try:
         with RedisClient(config.address, config.terms[SENTINEL_PORT], config.redis_password, deadline) as client:
-            master = pairs_of(client.ask("SENTINEL", "MASTER", name))
+            master = parse_pairs(client.ask("SENTINEL", "MASTER", name))
             tilt = parse_info(client.text("INFO", "sentinel")).get("sentinel_tilt") == "1"
-            return parse_sentinel(master, quorum_answer(client, name), tilt)
-    except (NoAnswer, RedisRefusal) as error:
+            return parse_sentinel(master, check_quorum(client, name), tilt)
+    except (NoAnswer, RedisReplyError) as error:
         return SentinelView(error=str(error), down=isinstance(error, NotRunning))
 
 
-def quorum_answer(client: RedisClient, name: str) -> str:
+def check_quorum(client: RedisClient, name: str) -> str:
     """Return the reply to ``SENTINEL CKQUORUM``, even if it is an error."""
     try:
         return client.text("SENTINEL", "CKQUORUM", name)
-    except RedisRefusal as error:
+    except RedisReplyError as error:
         return str(error)
 
 
@@ -196,7 +196,7 @@ def parse_replica(value: str) -> RedisReplica:
     )
 
 
-def pairs_of(reply: Reply) -> dict[str, str]:
+def parse_pairs(reply: Reply) -> dict[str, str]:
     """Convert Sentinel's flat list of names and values to a dict."""
     if not isinstance(reply, list):
         raise NoAnswer("expected a list reply from Sentinel")

@@ -28,7 +28,7 @@ from trivet.node.health.config import NOMINATION_DIRECTORY, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.redis import collect as facts
 from trivet.node.services.redis.clients import InstanceClients
-from trivet.node.services.redis.collect import RedisClient, RedisRefusal
+from trivet.node.services.redis.collect import RedisClient, RedisReplyError
 from trivet.node.services.redis.facts import RedisInstance
 from trivet.node.specs.redis import INSTANCES, SENTINEL_PORT
 
@@ -44,16 +44,16 @@ HELD_POLL_SECONDS = 0.005
 FOLLOW_SECONDS = 3.0
 PAUSE_SECONDS = 30.0
 """Longer than all switchover commands together, and than Sentinel needs to demote a second primary."""
-CHOICE_SECONDS = 3.0
+SELECTION_SECONDS = 3.0
 """Sentinel normally needs 0.2 s."""
-CHOOSING = ("wait_start", "select_slave", "send_slaveof_noone")
+SELECTION_STATES = ("wait_start", "select_slave", "send_slaveof_noone")
 """Failover states in which Sentinel has yet to send its promotion command."""
-WITHHELD = "TRIVET.WITHHELD"
+BLOCKED_COMMAND = "TRIVET.WITHHELD"
 """Sentinel's ``SLAVEOF`` is renamed to this unknown command, so Redis rejects the whole promotion transaction."""
-USABLE = 2 / 3
+NOMINATION_VALID_FRACTION = 2 / 3
 """Share of Sentinel's failover timeout for which a nomination is valid. It needs the rest to see the promotion."""
 
-Found = TypeVar("Found")
+T = TypeVar("T")
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
@@ -100,7 +100,9 @@ def run_clients(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
     """List the connections that stay open, and those never seen idle."""
     clients = InstanceClients(NodeConfig.from_mapping(config), args.instance)
     try:
-        return client_loops.answer(client_loops.watch(clients.list_connections, args.watch, WATCH_POLL_SECONDS))
+        return client_loops.summarize_connections(
+            client_loops.watch(clients.list_connections, args.watch, WATCH_POLL_SECONDS)
+        )
     except NoAnswer as error:
         raise AgentError(f"{args.instance}: {error}") from error
 
@@ -131,13 +133,13 @@ def run_settled(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
     return Failover(NodeConfig.from_mapping(config), args.instance, args.timeout).settle(args.primary)
 
 
-def ask(config: NodeConfig, address: str, port: int, *words: str) -> facts.Reply:
+def send_command(config: NodeConfig, address: str, port: int, *words: str) -> facts.Reply:
     """Send one command to an instance or a Sentinel. Raise NoAnswer or RedisReplyError if it fails."""
     with RedisClient(address, port, config.redis_password, Deadline(CALL_SECONDS)) as client:
         return client.ask(*words)
 
 
-class RolesUnknown(AgentError):
+class UnknownPrimaryError(AgentError):
     """The current primary is unknown, so a write that the old primary accepts now could be lost."""
 
 
@@ -150,11 +152,11 @@ def allow_promotions(config: NodeConfig, instance: str) -> None:
     """
     sentinel = (config, config.address, config.terms[SENTINEL_PORT], "SENTINEL")
     try:
-        state = facts.pairs_of(ask(*sentinel, "MASTER", instance)).get("failover-state")
-        if state in CHOOSING:
+        state = facts.parse_pairs(send_command(*sentinel, "MASTER", instance)).get("failover-state")
+        if state in SELECTION_STATES:
             raise AgentError(f"cannot re-enable promotions for {instance}: the local Sentinel is in state {state}")
-        ask(*sentinel, "SET", instance, "rename-command", "SLAVEOF", "SLAVEOF")
-    except (NoAnswer, RedisRefusal) as error:
+        send_command(*sentinel, "SET", instance, "rename-command", "SLAVEOF", "SLAVEOF")
+    except (NoAnswer, RedisReplyError) as error:
         raise AgentError(
             f"cannot re-enable promotions for {instance}: the local Sentinel is not responding: {error}"
         ) from error
@@ -187,21 +189,21 @@ class Failover:
         primary = self._agreed_primary()
         if primary is None:
             raise AgentError(f"cannot switch over {self._instance}: the Sentinels disagree on the primary")
-        self._refuse_tilt()
+        self._require_no_tilt()
         self._wait(lambda: not self._in_progress(), self._seconds, "the running failover did not finish")
         if self._agreed_primary() != primary:
             raise AgentError(f"cannot switch over {self._instance}: the primary changed during the nomination")
-        valid_seconds = USABLE * int(self._master()["failover-timeout"]) / 1000
+        valid_seconds = NOMINATION_VALID_FRACTION * int(self._master()["failover-timeout"]) / 1000
         # Clear first: an earlier flag of the same owner would keep its start time.
         self._flags.clear(self._instance)
         self._flags.set(self._instance, owner, valid_seconds)
         try:
-            self._withhold()
+            self._block_promotion()
             self._sentinel("SENTINEL", "FAILOVER", self._instance)
             # Block again: `flags expire` may have just undone an earlier nomination. From now on it cannot.
-            self._withhold()
+            self._block_promotion()
             # Wait until Sentinel is past the tick in which it sends the promotion.
-            self._wait(self._has_chosen, CHOICE_SECONDS, "Sentinel did not choose a replica")
+            self._wait(self._has_chosen, SELECTION_SECONDS, "Sentinel did not choose a replica")
         finally:
             allow_promotions(self._config, self._instance)
         new = self._nominee()
@@ -223,14 +225,14 @@ class Failover:
                 paused on the old one for PAUSE_SECONDS, by which time Sentinel has demoted it.
         """
         started = time.monotonic()
-        old, new = self._nominated(to)
+        old, new = self._require_nomination(to)
         with self._writes_paused(old):
             message = f"{to} did not catch up"
-            self._wait(lambda: self._caught_up(old, new), CATCH_UP_SECONDS, message, HELD_POLL_SECONDS)
+            self._wait(lambda: self._is_caught_up(old, new), CATCH_UP_SECONDS, message, HELD_POLL_SECONDS)
             # Sentinel may have aborted the failover in the meantime.
-            self._nominated(to)
-            self._make_primary(new)
-            self._have_follow(old, new)
+            self._require_nomination(to)
+            self._promote(new)
+            self._demote(old, new)
         self._wait(lambda: self._has_replica(new), self._seconds, f"no replica connected to {new}", HELD_POLL_SECONDS)
         self._flags.clear(self._instance)
         return {
@@ -248,10 +250,10 @@ class Failover:
             raise AgentError(f"{primary} is not a node of this environment")
         self._wait(lambda: self._agreed_primary() == address, self._seconds, "the Sentinels did not agree")
         self._wait(lambda: self._all_follow(address), self._seconds, f"not all replicas followed {primary}")
-        self._keep_roles()
+        self._persist_roles()
         return {"instance": self._instance, "primary": primary, "seconds": round(time.monotonic() - started, 3)}
 
-    def _nominated(self, to: str) -> tuple[str, str]:
+    def _require_nomination(self, to: str) -> tuple[str, str]:
         """Return the addresses of the primary and the nominee. Raise AgentError unless `to` has a valid nomination."""
         new = self._nominee()
         in_time = self._flags.get(self._instance) is not None and self._awaits_promotion()
@@ -262,7 +264,7 @@ class Failover:
             )
         return self._master()["ip"], new
 
-    def _caught_up(self, old: str, new: str) -> bool:
+    def _is_caught_up(self, old: str, new: str) -> bool:
         primary, replica = self._instance_at(old), self._instance_at(new)
         if primary is None or replica is None or primary.role != "master":
             return False
@@ -274,51 +276,51 @@ class Failover:
 
         After an UnknownPrimaryError the pause is left to expire by itself.
         """
-        self._say(primary, self._port, "CLIENT", "PAUSE", str(int(PAUSE_SECONDS * 1000)), "WRITE")
+        self._send(primary, self._port, "CLIENT", "PAUSE", str(int(PAUSE_SECONDS * 1000)), "WRITE")
         primary_known = True
         try:
             yield
-        except RolesUnknown:
+        except UnknownPrimaryError:
             primary_known = False
             raise
         finally:
             if primary_known:
-                self._ask(primary, self._port, "CLIENT", "UNPAUSE")
+                self._try_send(primary, self._port, "CLIENT", "UNPAUSE")
 
-    def _make_primary(self, new: str) -> None:
+    def _promote(self, new: str) -> None:
         """Promote a replica. Raise UnknownPrimaryError if it does not respond, because it may still be promoted."""
         try:
-            ask(self._config, new, self._port, "REPLICAOF", "NO", "ONE")
-        except RedisRefusal as error:
+            send_command(self._config, new, self._port, "REPLICAOF", "NO", "ONE")
+        except RedisReplyError as error:
             raise AgentError(f"{self._instance}: cannot promote {self._name(new)}: {error}") from error
         except NoAnswer as error:
             view = self._instance_at(new)
             if view is None or view.role != "master":
-                raise RolesUnknown(
+                raise UnknownPrimaryError(
                     f"{self._instance}: {self._name(new)} did not respond to the promotion and may still become "
                     f"the primary; writes are paused on the old primary: {error}"
                 ) from error
 
-    def _have_follow(self, old: str, new: str) -> None:
+    def _demote(self, old: str, new: str) -> None:
         """Demote the old primary. If that fails, there are two primaries until Sentinel demotes it."""
         try:
             self._wait(
-                lambda: self._follows(old, new), FOLLOW_SECONDS, "the old primary was not demoted", HELD_POLL_SECONDS
+                lambda: self._try_demote(old, new), FOLLOW_SECONDS, "the old primary was not demoted", HELD_POLL_SECONDS
             )
         except AgentError as error:
-            raise RolesUnknown(f"{error}; its writes are paused") from error
+            raise UnknownPrimaryError(f"{error}; its writes are paused") from error
 
-    def _follows(self, old: str, new: str) -> bool:
+    def _try_demote(self, old: str, new: str) -> bool:
         """Send ``REPLICAOF`` to the old primary and return whether it took effect."""
-        self._ask(old, self._port, "REPLICAOF", new, str(self._port))
+        self._try_send(old, self._port, "REPLICAOF", new, str(self._port))
         view = self._instance_at(old)
         return view is not None and view.role == "slave" and view.primary_address == new
 
-    def _withhold(self) -> None:
+    def _block_promotion(self) -> None:
         """Make the local Sentinel send an unknown command instead of ``SLAVEOF``."""
-        self._sentinel("SENTINEL", "SET", self._instance, "rename-command", "SLAVEOF", WITHHELD)
+        self._sentinel("SENTINEL", "SET", self._instance, "rename-command", "SLAVEOF", BLOCKED_COMMAND)
 
-    def _refuse_tilt(self) -> None:
+    def _require_no_tilt(self) -> None:
         """Fail in TILT mode: Sentinel does nothing for 30 s after a clock jump, then would resume unexpectedly."""
         if facts.parse_info(str(self._sentinel("INFO", "sentinel"))).get("sentinel_tilt") == "1":
             raise AgentError("cannot switch over: the local Sentinel is in TILT mode, which lasts 30 s")
@@ -326,7 +328,7 @@ class Failover:
     def _master(self) -> dict[str, str]:
         reply = self._sentinel("SENTINEL", "MASTER", self._instance)
         try:
-            return facts.pairs_of(reply)
+            return facts.parse_pairs(reply)
         except NoAnswer as error:
             raise AgentError(f"{self._instance}: {error}") from error
 
@@ -345,7 +347,7 @@ class Failover:
     def _nominee(self) -> str | None:
         """Return the address of the replica that Sentinel has chosen."""
         replicas = self._sentinel("SENTINEL", "REPLICAS", self._instance)
-        views = [facts.pairs_of(item) for item in replicas] if isinstance(replicas, list) else []
+        views = [facts.parse_pairs(item) for item in replicas] if isinstance(replicas, list) else []
         return next((view["ip"] for view in views if "promoted" in view["flags"].split(",")), None)
 
     def _has_replica(self, primary: str) -> bool:
@@ -355,7 +357,7 @@ class Failover:
     def _agreed_primary(self) -> str | None:
         """Return the primary's address if a majority of the Sentinels respond and all of those agree."""
         views = [
-            self._ask(address, self._sentinel_port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", self._instance)
+            self._try_send(address, self._sentinel_port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", self._instance)
             for address in self._addresses
         ]
         primaries = [str(view[0]) for view in views if isinstance(view, list) and view]
@@ -376,47 +378,45 @@ class Failover:
             and sum(item.state == "online" for item in view.replicas) >= len(alive)
         )
 
-    def _keep_roles(self) -> None:
+    def _persist_roles(self) -> None:
         """Have every instance save its role, which it starts with when no Sentinel responds.
 
         Sentinel does this only for the instances that it reconfigures itself.
         """
         for address in self._addresses:
             if self._instance_at(address) is not None:
-                self._say(address, self._port, "CONFIG", "REWRITE")
+                self._send(address, self._port, "CONFIG", "REWRITE")
 
     def _instance_at(self, address: str) -> RedisInstance | None:
-        reply = self._ask(address, self._port, "INFO")
+        reply = self._try_send(address, self._port, "INFO")
         return facts.parse_instance(reply) if isinstance(reply, str) else None
 
-    def _ask(self, address: str, port: int, *words: str) -> facts.Reply:
+    def _try_send(self, address: str, port: int, *words: str) -> facts.Reply:
         """Send a command; return None if it fails."""
-        with contextlib.suppress(NoAnswer, RedisRefusal):
-            return ask(self._config, address, port, *words)
+        with contextlib.suppress(NoAnswer, RedisReplyError):
+            return send_command(self._config, address, port, *words)
         return None
 
-    def _say(self, address: str, port: int, *words: str) -> facts.Reply:
+    def _send(self, address: str, port: int, *words: str) -> facts.Reply:
         """Send a command; raise AgentError if it fails."""
         try:
-            return ask(self._config, address, port, *words)
-        except (NoAnswer, RedisRefusal) as error:
+            return send_command(self._config, address, port, *words)
+        except (NoAnswer, RedisReplyError) as error:
             raise AgentError(f"{self._instance}: {' '.join(words[:2])}: {error}") from error
 
     def _sentinel(self, *words: str) -> facts.Reply:
         """Send a command to the local Sentinel, the only one that knows about the nomination."""
-        return self._say(self._config.address, self._sentinel_port, *words)
+        return self._send(self._config.address, self._sentinel_port, *words)
 
     def _name(self, address: str) -> str:
         return next((item.name for item in self._config.members if item.address == address), address)
 
-    def _wait(
-        self, look: Callable[[], Found | None], seconds: float, problem: str, poll: float = POLL_SECONDS
-    ) -> Found:
+    def _wait(self, check: Callable[[], T | None], seconds: float, message: str, poll: float = POLL_SECONDS) -> T:
         """Poll until `check` returns a true value. On timeout, raise AgentError with `message`."""
         deadline = time.monotonic() + seconds
         while True:
-            if result := look():
+            if result := check():
                 return result
             if time.monotonic() >= deadline:
-                raise AgentError(f"{self._instance}: {problem} within {seconds:.0f} s")
+                raise AgentError(f"{self._instance}: {message} within {seconds:.0f} s")
             time.sleep(poll)

@@ -9,14 +9,14 @@ from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline
 from trivet.node.services.redis.collect import collect
 
-SECONDS = 3.0
+TIMEOUT_SECONDS = 3.0
 
 
-def refuse_primary(node: NodeConfig) -> None:
-    facts = collect(node, Deadline(SECONDS))
+def require_no_primary(node: NodeConfig) -> None:
+    facts = collect(node, Deadline(TIMEOUT_SECONDS))
     for name, instance in facts.instances.items():
         if instance.role == "master":
             raise AgentError(f"{node.name} is the primary of {name}; run `trivet-agent redis failover {name}` first")
 
 
-DRAIN = Drain(refuse_primary)
+DRAIN = Drain(require_no_primary)

@@ -4,14 +4,14 @@
 from __future__ import annotations
 
 from trivet.node.common.flag_files import FlagFiles
-from trivet.node.common.listed_flags import Config, FlagKind, Listed, look_files
+from trivet.node.common.listed_flags import Config, FlagKind, ListedFlag, list_flag_files
 from trivet.node.health.config import NOMINATION_DIRECTORY, NodeConfig
 from trivet.node.services.redis import command
 
 
-def look_nominations(_config: Config) -> list[Listed]:
+def list_nominations(_config: Config) -> list[ListedFlag]:
     description = "Sentinel has chosen the next primary of {}, and its promotion command may be blocked"
-    return look_files(FlagFiles(NOMINATION_DIRECTORY), "nomination", description)
+    return list_flag_files(FlagFiles(NOMINATION_DIRECTORY), "nomination", description)
 
 
 def undo_nomination(instance: str, config: Config) -> str:
@@ -20,4 +20,4 @@ def undo_nomination(instance: str, config: Config) -> str:
     return "ended" if FlagFiles(NOMINATION_DIRECTORY).clear(instance) else "was gone already"
 
 
-FLAGS = {"nomination": FlagKind(look_nominations, undo_nomination)}
+FLAGS = {"nomination": FlagKind(list_nominations, undo_nomination)}

@@ -8,19 +8,19 @@ from functools import partial
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.common.repair import Question, Repair, Up
-from trivet.node.common.symptom import OUTAGE_LOOKS, Remedy, Symptom, View, hung, stopped
+from trivet.node.common.repair import LivenessCheck, Repair, UpServers
+from trivet.node.common.symptom import OUTAGE_CHECKS, RepairAction, Symptom, View, hung, stopped
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.health.facts import NodeFacts
-from trivet.node.services.redis import fresh_copy
-from trivet.node.services.redis.collect import RedisClient, RedisRefusal, parse_instance
+from trivet.node.services.redis import resync
+from trivet.node.services.redis.collect import RedisClient, RedisReplyError, parse_instance
 from trivet.node.services.redis.facts import RedisFacts, RedisInstance, SentinelView
 from trivet.node.specs.redis import INSTANCES, SENTINEL_PORT
 
 FOLLOW = "follow"
 """Make an instance a replica."""
-FRESH_COPY = "fresh copy"
+RESYNC = "fresh copy"
 """Quarantine a replica's corrupt files and resync it from the primary."""
 CALL_SECONDS = 3.0
 
@@ -31,14 +31,14 @@ def symptoms(view: View) -> Iterator[Symptom]:
     for name, unit in zip(INSTANCES, units, strict=True):
         instance = _instance(view.own, name)
         yield from hung(view, "redis", (unit,), instance.error, partial(_serves_redis, name=name))
-        if primary := _other_primary(view, name):
+        if primary := _primary_to_follow(view, name):
             yield Symptom(
                 service="redis",
                 subject=name,
                 problem="second primary",
                 reason=f"{name} is a primary on this node, but most Sentinels report {primary}",
-                looks=OUTAGE_LOOKS,
-                remedy=Remedy(FOLLOW, (name, primary)),
+                looks=OUTAGE_CHECKS,
+                remedy=RepairAction(FOLLOW, (name, primary)),
             )
     if "redis-sentinel" in view.config.units:
         yield from stopped(view, "redis", ("redis-sentinel",))
@@ -66,15 +66,15 @@ def _serves_sentinel(facts: NodeFacts) -> bool:
     return any(_sentinel(facts, name).error is None for name in INSTANCES)
 
 
-def _other_primary(view: View, name: str) -> str | None:
+def _primary_to_follow(view: View, name: str) -> str | None:
     """If the local instance is wrongly a primary, return the address of the real one."""
     own = _instance(view.own, name)
     if own.error is not None or own.role != "master" or own.loading:
         return None
-    return _named_primary(view, name)
+    return _elected_primary(view, name)
 
 
-def _named_primary(view: View, name: str) -> str | None:
+def _elected_primary(view: View, name: str) -> str | None:
     """Return another node's address if it is a primary and a majority of Sentinels agree. None during a failover."""
     views = [sentinel for facts in view.heard.values() if (sentinel := _sentinel(facts, name)).error is None]
     failing_over = any(
@@ -108,17 +108,17 @@ def _follow(arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, An
         with RedisClient(config.address, port, config.redis_password, deadline) as client:
             client.ask("REPLICAOF", primary, str(port))
             client.ask("CONFIG", "REWRITE")
-    except (NoAnswer, RedisRefusal) as error:
+    except (NoAnswer, RedisReplyError) as error:
         raise AgentError(f"{name}: {error}") from error
     return f"{name} now replicates from {primary}"
 
 
-def _fresh_copy(arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
+def _resync(arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
     name, primary = arguments
-    return fresh_copy.take_anew(name, primary, config)
+    return resync.resync_replica(name, primary, config)
 
 
-def _unserved(config: NodeConfig, up: Up) -> tuple[str, ...]:
+def _down_units(config: NodeConfig, up: UpServers) -> tuple[str, ...]:
     """Return the instances that have no role on this node, or that do not have exactly one primary."""
     missing = []
     for name in INSTANCES:
@@ -130,32 +130,32 @@ def _unserved(config: NodeConfig, up: Up) -> tuple[str, ...]:
     return tuple(missing)
 
 
-def _after_falls(view: View, unit: str) -> Remedy | None:
+def _crash_loop_repair(view: View, unit: str) -> RepairAction | None:
     """Resync a crash-looping replica from its primary. Other crash loops have no automatic repair."""
     name = unit.removeprefix("redis-")
-    primary = _named_primary(view, name) if name in INSTANCES else None
-    return None if primary is None else Remedy(FRESH_COPY, (name, primary))
+    primary = _elected_primary(view, name) if name in INSTANCES else None
+    return None if primary is None else RepairAction(RESYNC, (name, primary))
 
 
-def _pulse(config: NodeConfig, deadline: Deadline) -> Mapping[str, Question]:
+def _liveness_checks(config: NodeConfig, deadline: Deadline) -> Mapping[str, LivenessCheck]:
     if "redis-sentinel" not in config.units:
         return {}
-    return {"Sentinel liveness check": lambda: () if sentinel_answers(config, deadline) else ("redis-sentinel",)}
+    return {"Sentinel liveness check": lambda: () if is_sentinel_responding(config, deadline) else ("redis-sentinel",)}
 
 
-def sentinel_answers(config: NodeConfig, deadline: Deadline) -> bool:
+def is_sentinel_responding(config: NodeConfig, deadline: Deadline) -> bool:
     """Ping the local Sentinel, which nothing else checks continuously. Raise NoAnswer if it does not respond."""
     try:
         with RedisClient(config.address, config.terms[SENTINEL_PORT], config.redis_password, deadline) as client:
             return client.ask("PING") == "PONG"
-    except RedisRefusal:
+    except RedisReplyError:
         return False
 
 
 REPAIR = Repair(
     symptoms=symptoms,
-    acts={FOLLOW: _follow, FRESH_COPY: _fresh_copy},
-    pulse=_pulse,
-    unserved=_unserved,
-    after_falls=_after_falls,
+    acts={FOLLOW: _follow, RESYNC: _resync},
+    pulse=_liveness_checks,
+    unserved=_down_units,
+    after_falls=_crash_loop_repair,
 )

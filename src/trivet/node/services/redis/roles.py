@@ -3,17 +3,17 @@
 
 from __future__ import annotations
 
-from trivet.node.health.facts import ClusterFacts, answering
+from trivet.node.health.facts import ClusterFacts, reachable_nodes
 from trivet.node.services.redis.facts import RedisFacts
 
-SESSIONS_FIRST = ("session", "cache")
+SWITCHOVER_ORDER = ("session", "cache")
 
 
 def redis_primaries(facts: ClusterFacts, instance: str) -> tuple[str, ...]:
     """Return the nodes on which the instance has the primary role."""
     return tuple(
         name
-        for name, node in answering(facts).items()
+        for name, node in reachable_nodes(facts).items()
         if (redis := node.of(RedisFacts).instances.get(instance)) is not None
         and redis.error is None
         and redis.role == "master"
@@ -25,10 +25,10 @@ def redis_primary(facts: ClusterFacts, instance: str) -> str | None:
     primaries = redis_primaries(facts, instance)
     if len(primaries) != 1:
         return None
-    node = answering(facts)[primaries[0]]
+    node = reachable_nodes(facts)[primaries[0]]
     sentinel_primaries = {
         view.address
-        for other in answering(facts).values()
+        for other in reachable_nodes(facts).values()
         if (view := other.of(RedisFacts).sentinels.get(instance)) is not None and view.error is None
     }
     return primaries[0] if sentinel_primaries <= {node.address} else None

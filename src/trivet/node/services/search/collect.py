@@ -12,7 +12,7 @@ from trivet.node.health.collector import Collect
 from trivet.node.health.config import SEARCH_ALLOCATION, SEARCH_ALLOCATION_FLAG, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning, http_get, unit_state
 from trivet.node.health.facts import Flag
-from trivet.node.health.flags import flag_of
+from trivet.node.health.flags import parse_flag
 from trivet.node.services.search.facts import SearchFacts
 from trivet.node.specs.search import ENGINE, HTTP_PORT
 
@@ -25,7 +25,7 @@ def collect(config: NodeConfig, deadline: Deadline) -> SearchFacts:
         health = _get(config, "/_cluster/health?local=true&level=indices", deadline)
         settings = _get(config, "/_cluster/settings?flat_settings=true&local=true", deadline)
         facts = parse(root, health, settings, unit)
-        return _explained(facts, config, deadline) if _is_stuck(facts) else facts
+        return _with_explanation(facts, config, deadline) if _is_stuck(facts) else facts
     except NoAnswer as error:
         return SearchFacts(error=str(error), down=isinstance(error, NotRunning), unit=unit)
 
@@ -35,7 +35,7 @@ def _is_stuck(facts: SearchFacts) -> bool:
     return facts.unassigned_shards > 0 and facts.nodes > 1 and not (facts.delayed_shards or facts.initializing_shards)
 
 
-def _explained(facts: SearchFacts, config: NodeConfig, deadline: Deadline) -> SearchFacts:
+def _with_explanation(facts: SearchFacts, config: NodeConfig, deadline: Deadline) -> SearchFacts:
     """Add the cluster's explanation of an unassigned shard to the facts, if it gives one in time."""
     try:
         explanation = _get(config, "/_cluster/allocation/explain", deadline)
@@ -46,19 +46,21 @@ def _explained(facts: SearchFacts, config: NodeConfig, deadline: Deadline) -> Se
 
 def full_nodes_in(explanation: Mapping[str, Any]) -> tuple[str, ...]:
     """Return the nodes that an allocation explanation excludes because of disk usage."""
-    return tuple(sorted(node for node, deciders in _refusals(explanation).items() if "disk_threshold" in deciders))
+    return tuple(
+        sorted(node for node, deciders in _rejecting_deciders(explanation).items() if "disk_threshold" in deciders)
+    )
 
 
 def older_nodes_in(explanation: Mapping[str, Any]) -> tuple[str, ...]:
     """Return the nodes that reject a replica only because they run an older version than its primary."""
-    rejections = _refusals(explanation)
+    rejections = _rejecting_deciders(explanation)
     only_version = all(deciders and deciders <= {"node_version", "same_shard"} for deciders in rejections.values())
     if explanation.get("primary") is not False or not only_version:
         return ()
     return tuple(sorted(node for node, deciders in rejections.items() if "node_version" in deciders))
 
 
-def _refusals(explanation: Mapping[str, Any]) -> dict[str, set[str]]:
+def _rejecting_deciders(explanation: Mapping[str, Any]) -> dict[str, set[str]]:
     """Map each node to the allocation deciders that reject the shard."""
     return {
         str(node.get("node_name")): {
@@ -83,7 +85,7 @@ def _get(config: NodeConfig, path: str, deadline: Deadline) -> dict[str, Any]:
 
 def parse(root: Mapping[str, Any], health: Mapping[str, Any], settings: Mapping[str, Any], unit: str) -> SearchFacts:
     """Build the facts from the root, cluster health and cluster settings responses."""
-    allocation, flag = allocation_of(settings)
+    allocation, flag = parse_allocation(settings)
     return SearchFacts(
         unit=unit,
         status=str(health.get("status", "")),
@@ -106,7 +108,7 @@ def parse(root: Mapping[str, Any], health: Mapping[str, Any], settings: Mapping[
     )
 
 
-def allocation_of(settings: Mapping[str, Any]) -> tuple[str, Flag | None]:
+def parse_allocation(settings: Mapping[str, Any]) -> tuple[str, Flag | None]:
     """Return the shard allocation setting and the flag of its owner, from the cluster's flat settings."""
     layers = [settings.get(layer, {}) for layer in ("transient", "persistent")]
     allocation = next((str(layer[SEARCH_ALLOCATION]) for layer in layers if layer.get(SEARCH_ALLOCATION)), "all")
@@ -114,7 +116,7 @@ def allocation_of(settings: Mapping[str, Any]) -> tuple[str, Flag | None]:
     if allocation == "all" or not text:
         return allocation, None
     try:
-        return allocation, flag_of(json.loads(text))
+        return allocation, parse_flag(json.loads(text))
     except ValueError:
         return allocation, None
 

@@ -14,10 +14,10 @@ from trivet.node.common.errors import AgentError
 from trivet.node.health.config import SEARCH_ALLOCATION, SEARCH_ALLOCATION_FLAG, NodeConfig
 from trivet.node.health.facts import Flag
 from trivet.node.health.http import OK, Response, exchange
-from trivet.node.services.search.collect import allocation_of
+from trivet.node.services.search.collect import parse_allocation
 from trivet.node.specs.search import HTTP_PORT
 
-ANSWER_SECONDS = 30.0
+REQUEST_TIMEOUT_SECONDS = 30.0
 INDEX_ALLOCATION = "index.routing.allocation.enable"
 TIMED_OUT = 408
 """Returned by the cluster health API when the requested state is not reached in time."""
@@ -33,7 +33,7 @@ WARM_COPY_SECONDS = 2.0
 WARM_SEARCHES = 8
 WARM_SECONDS = 2.0
 """No new warm-up search starts after this time."""
-WARM_ANSWER_SECONDS = 3.0
+WARM_TIMEOUT_SECONDS = 3.0
 """Timeout of each warm-up request. A rollout continues if the warm-up fails."""
 
 
@@ -61,7 +61,7 @@ def run_allocation(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[
     """Set cluster-wide shard allocation. A limit has an owner, who can renew it, and an expiry time."""
     if args.which == "all":
         allow_all(config)
-        return {"allocation": "all", "placed": placed(config, args.wait) if args.wait > 0 else None}
+        return {"allocation": "all", "placed": wait_until_allocated(config, args.wait) if args.wait > 0 else None}
     if args.expires <= 0:
         raise AgentError("--expires must be a positive number of seconds")
     _, current = allocation(config)
@@ -76,7 +76,7 @@ def run_allocation(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[
 
 def allocation(config: Mapping[str, Any]) -> tuple[str, Flag | None]:
     """Return the cluster's shard allocation setting and the flag of its owner."""
-    return allocation_of(request(config, "GET", "/_cluster/settings?flat_settings=true"))
+    return parse_allocation(request(config, "GET", "/_cluster/settings?flat_settings=true"))
 
 
 def allow_all(config: Mapping[str, Any]) -> None:
@@ -88,7 +88,7 @@ def allow_all(config: Mapping[str, Any]) -> None:
     request(config, "PUT", "/_cluster/settings", {"persistent": removed, "transient": {SEARCH_ALLOCATION: None}})
 
 
-def placed(config: Mapping[str, Any], seconds: float, index: str = "") -> bool:
+def wait_until_allocated(config: Mapping[str, Any], seconds: float, index: str = "") -> bool:
     """Wait until one index, or all, is green with no relocating shards. Return False on timeout.
 
     Relocation starts some time after allocation is enabled, so its absence alone proves nothing.
@@ -96,7 +96,7 @@ def placed(config: Mapping[str, Any], seconds: float, index: str = "") -> bool:
     path = f"/_cluster/health/{index}" if index else "/_cluster/health"
     query = f"wait_for_status=green&wait_for_no_relocating_shards=true&timeout={seconds:.0f}s"
     try:
-        return not request(config, "GET", f"{path}?{query}", also=(TIMED_OUT,))["timed_out"]
+        return not request(config, "GET", f"{path}?{query}", extra_statuses=(TIMED_OUT,))["timed_out"]
     except AgentError:
         # The cluster is electing a manager or is overloaded. The next health check reports that.
         return False
@@ -116,20 +116,20 @@ def run_spread(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
     Returns:
         The affected indices, and those that still exist only on this node.
     """
-    indices = only_here(config)
+    indices = unreplicated_local_indices(config)
     if not indices:
         return {"indices": [], "left": []}
     path = f"/{','.join(indices)}/_settings"
     # The index setting overrides the cluster setting.
     request(config, "PUT", path, {INDEX_ALLOCATION: "all"})
     try:
-        placed(config, args.wait, ",".join(indices))
-        return {"indices": indices, "left": only_here(config)}
+        wait_until_allocated(config, args.wait, ",".join(indices))
+        return {"indices": indices, "left": unreplicated_local_indices(config)}
     finally:
         request(config, "PUT", path, {INDEX_ALLOCATION: None})
 
 
-def only_here(config: Mapping[str, Any]) -> list[str]:
+def unreplicated_local_indices(config: Mapping[str, Any]) -> list[str]:
     """List the indices with a shard that should have replicas but exists only on this node."""
     shards: Any = request(config, "GET", "/_cat/shards?format=json&h=index,shard,state,node")
     holders: dict[tuple[str, str], set[str]] = {}
@@ -155,14 +155,14 @@ def run_warm(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
     # A killed run may have left the index behind.
     _remove_warm_index(config)
     try:
-        _make_warm_index(config)
-        allocated = placed(config, WARM_COPY_SECONDS, WARM_INDEX)
+        _create_warm_index(config)
+        allocated = wait_until_allocated(config, WARM_COPY_SECONDS, WARM_INDEX)
         node = NodeConfig.from_mapping(config)
         server = (node.address, node.terms[HTTP_PORT])
-        milliseconds = [_search_milliseconds(server)]
+        milliseconds = [_time_search(server)]
         deadline = time.monotonic() + WARM_SECONDS
         while len(milliseconds) < WARM_SEARCHES and time.monotonic() < deadline:
-            milliseconds.append(_search_milliseconds(server))
+            milliseconds.append(_time_search(server))
     finally:
         # A leftover index would count toward the cluster's health.
         _remove_warm_index(config)
@@ -174,7 +174,7 @@ def run_warm(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
     }
 
 
-def _make_warm_index(config: Mapping[str, Any]) -> None:
+def _create_warm_index(config: Mapping[str, Any]) -> None:
     index = {
         "hidden": True,
         "number_of_shards": 1,
@@ -184,18 +184,18 @@ def _make_warm_index(config: Mapping[str, Any]) -> None:
     }
     fields = {"name": {"type": "text"}, "kind": {"type": "keyword"}, "price": {"type": "double"}}
     definition = {"settings": {"index": index}, "mappings": {"properties": fields}}
-    request(config, "PUT", f"/{WARM_INDEX}", definition, seconds=WARM_ANSWER_SECONDS)
+    request(config, "PUT", f"/{WARM_INDEX}", definition, seconds=WARM_TIMEOUT_SECONDS)
     for number, name in enumerate(("red wool scarf", "blue cotton shirt", "green linen shirt"), start=1):
         document = {"name": name, "kind": name.split()[-1], "price": 10.0 * number}
         path = f"/{WARM_INDEX}/_doc/{number}?refresh=true"
-        request(config, "PUT", path, document, also=(CREATED,), seconds=WARM_ANSWER_SECONDS)
+        request(config, "PUT", path, document, extra_statuses=(CREATED,), seconds=WARM_TIMEOUT_SECONDS)
 
 
 def _remove_warm_index(config: Mapping[str, Any]) -> None:
-    request(config, "DELETE", f"/{WARM_INDEX}", also=(NOT_FOUND,), seconds=WARM_ANSWER_SECONDS)
+    request(config, "DELETE", f"/{WARM_INDEX}", extra_statuses=(NOT_FOUND,), seconds=WARM_TIMEOUT_SECONDS)
 
 
-def _search_milliseconds(server: tuple[str, int]) -> float:
+def _time_search(server: tuple[str, int]) -> float:
     """Time one shop-like search (fuzzy text, a filter, aggregations and sorting) on one node."""
     text = {"multi_match": {"query": "bleu shirt", "fields": ["name^3"], "fuzziness": "AUTO", "prefix_length": 1}}
     prefix = {"match_phrase_prefix": {"name": {"query": "blue cotton sh"}}}
@@ -208,7 +208,7 @@ def _search_milliseconds(server: tuple[str, int]) -> float:
     started = time.monotonic()
     try:
         path = f"/{WARM_INDEX}/_search?preference=_local"
-        response = _exchange(server, "POST", path, search, WARM_ANSWER_SECONDS)
+        response = _exchange(server, "POST", path, search, WARM_TIMEOUT_SECONDS)
     except (OSError, ValueError) as error:
         raise AgentError(f"{server[0]}: {error}") from error
     if response.status != OK:
@@ -223,8 +223,8 @@ def request(
     method: str,
     path: str,
     body: object = None,
-    also: tuple[int, ...] = (),
-    seconds: float = ANSWER_SECONDS,
+    extra_statuses: tuple[int, ...] = (),
+    seconds: float = REQUEST_TIMEOUT_SECONDS,
 ) -> dict[str, Any]:
     """Send a request to the local search node, falling back to the other nodes if it does not respond.
 
@@ -244,7 +244,7 @@ def request(
         except (OSError, ValueError) as error:
             errors.append(f"{address}: {error}")
             continue
-        if response.status not in (OK, *also):
+        if response.status not in (OK, *extra_statuses):
             raise AgentError(f"{method} {path}: {response.status} {response.body[:300].decode(errors='replace')}")
         result: dict[str, Any] = json.loads(response.body)
         return result

@@ -4,17 +4,17 @@
 from __future__ import annotations
 
 from trivet.node.common.flag_files import UNKNOWN_OWNER
-from trivet.node.common.listed_flags import CLUSTER, Config, FlagKind, Listed
+from trivet.node.common.listed_flags import CLUSTER, Config, FlagKind, ListedFlag
 from trivet.node.services.search import command
 
 
-def look_allocation(config: Config) -> list[Listed]:
+def list_allocation_limit(config: Config) -> list[ListedFlag]:
     setting, flag = command.allocation(config)
     if setting == "all":
         return []
     description = f"shard allocation in the search cluster is limited to {setting.replace('_', ' ')}"
     return [
-        Listed(
+        ListedFlag(
             kind="allocation",
             subject=setting,
             owner=flag.owner if flag else UNKNOWN_OWNER,
@@ -31,4 +31,4 @@ def undo_allocation(_which: str, config: Config) -> str:
     return "allocation enabled for all shards"
 
 
-FLAGS = {"allocation": FlagKind(look_allocation, undo_allocation)}
+FLAGS = {"allocation": FlagKind(list_allocation_limit, undo_allocation)}

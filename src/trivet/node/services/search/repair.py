@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.common.repair import Repair, Up
-from trivet.node.common.symptom import DISTURBED_LOOKS, Remedy, Symptom, View, hung, stopped
+from trivet.node.common.repair import Repair, UpServers
+from trivet.node.common.symptom import TRANSIENT_CHECKS, RepairAction, Symptom, View, hung, stopped
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.search import command
 from trivet.node.services.search.facts import SearchFacts
@@ -26,20 +26,20 @@ def symptoms(view: View) -> Iterator[Symptom]:
     if search.error is not None or any(facts.drained("search") for facts in view.heard.values()):
         return
     if search.allocation != "all":
-        yield from _allocation(view)
-    elif _stuck_shards(view):
+        yield from _allocation_symptoms(view)
+    elif _has_stuck_shards(view):
         yield Symptom(
             service="search",
             subject="shards",
             problem="unassigned",
             reason=f"unassigned shards although all nodes are present: {search.unassigned_shards}",
-            looks=DISTURBED_LOOKS,
-            remedy=Remedy(RETRY_ALLOCATION),
+            looks=TRANSIENT_CHECKS,
+            remedy=RepairAction(RETRY_ALLOCATION),
             cluster_wide=True,
         )
 
 
-def _allocation(view: View) -> Iterator[Symptom]:
+def _allocation_symptoms(view: View) -> Iterator[Symptom]:
     """Report an allocation limit without an owner. ``flags expire`` removes those that have one."""
     flag = view.own.of(SearchFacts).allocation_flag
     if flag is not None and flag.expires is not None:
@@ -49,13 +49,13 @@ def _allocation(view: View) -> Iterator[Symptom]:
         subject="allocation",
         problem="limited",
         reason=f"shard allocation is limited to {view.own.of(SearchFacts).allocation} with no recorded owner",
-        looks=DISTURBED_LOOKS,
-        remedy=Remedy(ALLOW_ALLOCATION),
+        looks=TRANSIENT_CHECKS,
+        remedy=RepairAction(ALLOW_ALLOCATION),
         cluster_wide=True,
     )
 
 
-def _stuck_shards(view: View) -> bool:
+def _has_stuck_shards(view: View) -> bool:
     """Return whether the cluster has stopped trying to assign shards (``index.allocation.max_retries``)."""
     search = view.own.of(SearchFacts)
     moving = search.initializing_shards or search.relocating_shards or search.delayed_shards or search.pending_tasks
@@ -77,12 +77,12 @@ def _retry_allocation(_arguments: Sequence[str], _config: NodeConfig, data: Mapp
     return "retrying failed shard allocations"
 
 
-def _unserved(config: NodeConfig, up: Up) -> tuple[str, ...]:
+def _down_backends(config: NodeConfig, up: UpServers) -> tuple[str, ...]:
     return up.misses(config.name, "search")
 
 
 REPAIR = Repair(
     symptoms=symptoms,
     acts={ALLOW_ALLOCATION: _allow_allocation, RETRY_ALLOCATION: _retry_allocation},
-    unserved=_unserved,
+    unserved=_down_backends,
 )

@@ -12,7 +12,7 @@ from typing import Any
 
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.solr import cores
-from trivet.node.services.solr.supervisor import Keeper
+from trivet.node.services.solr.supervisor import Supervisor
 from trivet.node.services.solr.volume import URL, Volume, as_solr
 from trivet.node.specs.solr import PROGRAMS, VERSION
 
@@ -31,7 +31,7 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 def run_keep(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Run the supervisor until systemd stops it."""
     logging.basicConfig(level=logging.INFO, format="%(message)s")
-    Keeper(NodeConfig.from_mapping(config)).run()
+    Supervisor(NodeConfig.from_mapping(config)).run()
     return {}
 
 
@@ -44,5 +44,5 @@ def run_status(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[st
 def run_configure(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Create or reload the cores. Idempotent."""
     node = NodeConfig.from_mapping(config)
-    default = cores.default_of(PROGRAMS.default / node.terms[VERSION])
+    default = cores.default_configset(PROGRAMS.default / node.terms[VERSION])
     return {"changed": as_solr(cores.configure, Volume(node).home, URL, default, json.load(sys.stdin), SETTLE_SECONDS)}

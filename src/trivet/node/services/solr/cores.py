@@ -19,13 +19,13 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode, urlsplit
 
-GIVEN = "trivet.json"
+APPLIED_FILE = "trivet.json"
 """In each core's directory: the checksum and properties that were last applied."""
 FORMAT = 1
 """Format version of that file. Not in ``health/formats.py``, because this module is standalone."""
-OWN_PROPERTIES = ("config", "schema")
+UNPREFIXED_PROPERTIES = ("config", "schema")
 """Properties that CREATE accepts without the ``property.`` prefix."""
-ANSWER_SECONDS = 240.0
+TIMEOUT_SECONDS = 240.0
 
 Core = Mapping[str, Any]
 """``files`` (Base64 by path; empty to use ``_default``), ``properties``, and ``key`` (its project file setting)."""
@@ -35,7 +35,7 @@ class SolrError(RuntimeError):
     """Solr did not respond, or returned an error."""
 
 
-def ask(url: str, path: str, seconds: float = ANSWER_SECONDS, **parameters: str) -> dict[str, Any]:
+def request(url: str, path: str, seconds: float = TIMEOUT_SECONDS, **parameters: str) -> dict[str, Any]:
     """Send a request and return the JSON response. Raise SolrError with Solr's root cause if it fails."""
     connection = http.client.HTTPConnection(urlsplit(url).netloc, timeout=seconds)
     try:
@@ -54,18 +54,18 @@ def ask(url: str, path: str, seconds: float = ANSWER_SECONDS, **parameters: str)
     return body
 
 
-def status(url: str, seconds: float = ANSWER_SECONDS) -> tuple[list[str], dict[str, str]]:
+def status(url: str, seconds: float = TIMEOUT_SECONDS) -> tuple[list[str], dict[str, str]]:
     """Return the loaded cores, and the error of each core that failed to load."""
-    body = ask(url, "admin/cores", seconds, action="STATUS", indexInfo="false")
+    body = request(url, "admin/cores", seconds, action="STATUS", indexInfo="false")
     return sorted(body["status"]), dict(body["initFailures"])
 
 
-def count(home: Path) -> int:
+def count_cores(home: Path) -> int:
     """Count the cores that the server will discover at startup."""
     return len(list(home.glob("*/core.properties")))
 
 
-def has_started(url: str, expected: int, seconds: float = ANSWER_SECONDS) -> bool:
+def has_started(url: str, expected: int, seconds: float = TIMEOUT_SECONDS) -> bool:
     """Return whether `expected` cores have loaded or failed. Solr responds earlier, omitting cores still loading."""
     try:
         serving, failed = status(url, seconds)
@@ -90,10 +90,10 @@ def configure(home: Path, url: str, default: Path, cores: Mapping[str, Core], se
     for name, core in cores.items():
         directory = home / name
         digest = hashlib.sha256(json.dumps([core["files"], core["properties"]], sort_keys=True).encode()).hexdigest()
-        applied = json.loads((directory / GIVEN).read_bytes()) if (directory / GIVEN).exists() else {}
+        applied = json.loads((directory / APPLIED_FILE).read_bytes()) if (directory / APPLIED_FILE).exists() else {}
         if applied.get("format", 1) != FORMAT:
             raise SolrError(
-                f"{directory / GIVEN} was written by a newer Trivet (format {applied['format']}); upgrade Trivet"
+                f"{directory / APPLIED_FILE} was written by a newer Trivet (format {applied['format']}); upgrade Trivet"
             )
         is_loaded = name in status(url)[0]
         # An existing conf.before is from an interrupted run, and holds the last good configuration.
@@ -108,22 +108,22 @@ def configure(home: Path, url: str, default: Path, cores: Mapping[str, Core], se
         try:
             _load(url, directory, core["properties"], reloads=reloads)
         except SolrError as error:
-            _take_back(url, directory, applied, settle_seconds, reloads=reloads)
+            _roll_back(url, directory, applied, settle_seconds, reloads=reloads)
             raise SolrError(f"{core['key']}: Solr rejected the core {name}: {error}") from error
-        (directory / f"{GIVEN}.new").write_text(json.dumps({"digest": digest, "properties": core["properties"]}))
-        (directory / f"{GIVEN}.new").replace(directory / GIVEN)
+        (directory / f"{APPLIED_FILE}.new").write_text(json.dumps({"digest": digest, "properties": core["properties"]}))
+        (directory / f"{APPLIED_FILE}.new").replace(directory / APPLIED_FILE)
         _remove(previous)
         changed.append(name)
     return changed
 
 
-def _remove(folder: Path) -> None:
+def _remove(directory: Path) -> None:
     """Rename, then delete, so that an interrupted deletion cannot leave a partial configuration in place."""
-    renamed = folder.with_name("conf.removed")
+    renamed = directory.with_name("conf.removed")
     if renamed.exists():
         shutil.rmtree(renamed)
-    if folder.exists():
-        shutil.rmtree(folder.rename(renamed))
+    if directory.exists():
+        shutil.rmtree(directory.rename(renamed))
 
 
 def _write(conf: Path, files: Mapping[str, str], default: Path) -> None:
@@ -135,44 +135,46 @@ def _write(conf: Path, files: Mapping[str, str], default: Path) -> None:
         (conf / path).write_bytes(base64.b64decode(content))
 
 
-def _load(url: str, folder: Path, properties: Mapping[str, str], *, reloads: bool) -> None:
+def _load(url: str, directory: Path, properties: Mapping[str, str], *, reloads: bool) -> None:
     """Reload the core, which drops no requests, or recreate it, which changed properties require."""
     if reloads:
-        ask(url, "admin/cores", action="RELOAD", core=folder.name)
+        request(url, "admin/cores", action="RELOAD", core=directory.name)
         return
-    _unload(url, folder)
-    parameters = {key if key in OWN_PROPERTIES else f"property.{key}": value for key, value in properties.items()}
-    ask(url, "admin/cores", ANSWER_SECONDS, action="CREATE", name=folder.name, **parameters)
+    _unload(url, directory)
+    parameters = {
+        key if key in UNPREFIXED_PROPERTIES else f"property.{key}": value for key, value in properties.items()
+    }
+    request(url, "admin/cores", TIMEOUT_SECONDS, action="CREATE", name=directory.name, **parameters)
 
 
-def _unload(url: str, folder: Path) -> None:
+def _unload(url: str, directory: Path) -> None:
     serving, failed = status(url)
-    if folder.name in (*serving, *failed):
-        ask(url, "admin/cores", action="UNLOAD", core=folder.name)
-    (folder / "core.properties").unlink(missing_ok=True)
+    if directory.name in (*serving, *failed):
+        request(url, "admin/cores", action="UNLOAD", core=directory.name)
+    (directory / "core.properties").unlink(missing_ok=True)
 
 
-def _take_back(url: str, folder: Path, given: Mapping[str, Any], settle_seconds: float, *, reloads: bool) -> None:
-    _remove(folder / "conf")
-    if (folder / "conf.before").exists():
-        (folder / "conf.before").rename(folder / "conf")
-    if given:
+def _roll_back(url: str, directory: Path, applied: Mapping[str, Any], settle_seconds: float, *, reloads: bool) -> None:
+    _remove(directory / "conf")
+    if (directory / "conf.before").exists():
+        (directory / "conf.before").rename(directory / "conf")
+    if applied:
         time.sleep(settle_seconds)
-        _load(url, folder, given["properties"], reloads=reloads)
+        _load(url, directory, applied["properties"], reloads=reloads)
     else:
-        _unload(url, folder)
+        _unload(url, directory)
 
 
-def default_of(program: Path) -> Path:
+def default_configset(program: Path) -> Path:
     """Return the path of the ``_default`` configset in a Solr installation."""
     return program / "server/solr/configsets/_default/conf"
 
 
 if __name__ == "__main__":
-    end = time.monotonic() + ANSWER_SECONDS
-    while not has_started(sys.argv[2], count(Path(sys.argv[1]))) and time.monotonic() < end:
+    end = time.monotonic() + TIMEOUT_SECONDS
+    while not has_started(sys.argv[2], count_cores(Path(sys.argv[1]))) and time.monotonic() < end:
         time.sleep(0.2)
     try:
-        configure(Path(sys.argv[1]), sys.argv[2], default_of(Path(sys.argv[3])), json.load(sys.stdin))
+        configure(Path(sys.argv[1]), sys.argv[2], default_configset(Path(sys.argv[3])), json.load(sys.stdin))
     except SolrError as failure:
         sys.exit(str(failure))

@@ -12,90 +12,90 @@ import threading
 import time
 from pathlib import Path
 
-BEAT_SECONDS = 2.0
+HEARTBEAT_SECONDS = 2.0
 FENCE_SECONDS = 20.0
 """The server is killed after this long without a heartbeat. Longer than a failed node stalls the volume."""
-LOST_SECONDS = 30.0
+TAKEOVER_SECONDS = 30.0
 """Another node takes over after this long without a heartbeat."""
-KEPT = 20
+LOCK_FILES_TO_KEEP = 20
 FREE = "-"
 
 
-def _last(folder: Path) -> int:
-    return max((int(path.name) for path in folder.iterdir() if path.name.isdecimal()), default=0)
+def _latest_number(directory: Path) -> int:
+    return max((int(path.name) for path in directory.iterdir() if path.name.isdecimal()), default=0)
 
 
-class Turn:
+class LeaderLock:
     """A held leader lock. Heartbeats run in a thread, because the volume may hang.
 
     Raises:
         FileExistsError: another node acquired the lock first.
     """
 
-    def __init__(self, folder: Path, number: int, node: str) -> None:
-        self._folder, self._number, self._node = folder, number, node
-        self._beaten = time.monotonic()
+    def __init__(self, directory: Path, number: int, node: str) -> None:
+        self._directory, self._number, self._node = directory, number, node
+        self._last_heartbeat = time.monotonic()
         self._lost = False
-        self._over = threading.Event()
+        self._released = threading.Event()
         # Keep the file open, so that a remount of the volume invalidates it along with the server's files.
-        self._file = os.open(folder / str(number), os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o644)
-        self._beat(node)
-        self._thread = threading.Thread(target=self._keep, daemon=True)
+        self._file = os.open(directory / str(number), os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o644)
+        self._send_heartbeat(node)
+        self._thread = threading.Thread(target=self._heartbeat_loop, daemon=True)
         self._thread.start()
 
     @property
     def is_held(self) -> bool:
         """Whether no other node can have taken over. Once false, it stays false. Never blocks."""
-        self._lost = self._lost or time.monotonic() - self._beaten > FENCE_SECONDS
+        self._lost = self._lost or time.monotonic() - self._last_heartbeat > FENCE_SECONDS
         return not self._lost
 
-    def _beat(self, word: str) -> None:
+    def _send_heartbeat(self, holder: str) -> None:
         started = time.monotonic()
         try:
-            os.pwrite(self._file, f"{word} {time.time_ns()}".ljust(300).encode(), 0)
+            os.pwrite(self._file, f"{holder} {time.time_ns()}".ljust(300).encode(), 0)
             os.fsync(self._file)
-            if _last(self._folder) != self._number:
+            if _latest_number(self._directory) != self._number:
                 self._lost = True
         except OSError:
             self._lost = True
         if self.is_held:
-            self._beaten = started
+            self._last_heartbeat = started
 
-    def _keep(self) -> None:
-        while not self._over.wait(BEAT_SECONDS):
+    def _heartbeat_loop(self) -> None:
+        while not self._released.wait(HEARTBEAT_SECONDS):
             if self.is_held:
-                self._beat(self._node)
-        self._beat(FREE)
+                self._send_heartbeat(self._node)
+        self._send_heartbeat(FREE)
         os.close(self._file)
 
     def release(self) -> None:
         """Release the lock so that another node can take over immediately. The server must have exited."""
-        self._over.set()
+        self._released.set()
         self._thread.join(FENCE_SECONDS)
 
 
-class Queue:
+class LockCandidate:
     """Acquires the leader lock. Uses only the local clock."""
 
-    def __init__(self, folder: Path, node: str) -> None:
-        self._folder, self._node = folder, node
+    def __init__(self, directory: Path, node: str) -> None:
+        self._directory, self._node = directory, node
         self._seen: tuple[int, str] | None = None
         self._since = 0.0
 
-    def take(self) -> Turn | None:
+    def take(self) -> LeaderLock | None:
         """Acquire the lock if it is free, expired, or was held by this node before a crash. Otherwise return None.
 
         Raises:
             OSError: the volume is not responding.
         """
-        number = _last(self._folder)
-        content = (self._folder / str(number)).read_text(encoding="utf-8") if number else FREE
+        number = _latest_number(self._directory)
+        content = (self._directory / str(number)).read_text(encoding="utf-8") if number else FREE
         if (number, content) != self._seen:
             self._seen, self._since = (number, content), time.monotonic()
-        if content.partition(" ")[0] not in (FREE, self._node) and time.monotonic() - self._since < LOST_SECONDS:
+        if content.partition(" ")[0] not in (FREE, self._node) and time.monotonic() - self._since < TAKEOVER_SECONDS:
             return None
-        (self._folder / str(number - KEPT)).unlink(missing_ok=True)
+        (self._directory / str(number - LOCK_FILES_TO_KEEP)).unlink(missing_ok=True)
         try:
-            return Turn(self._folder, number + 1, self._node)
+            return LeaderLock(self._directory, number + 1, self._node)
         except FileExistsError:
             return None

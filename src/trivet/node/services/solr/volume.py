@@ -22,7 +22,7 @@ from trivet.node.specs.solr import COPY, LIVE, LOCAL_PORT, UID, UNIT
 
 URL = f"http://127.0.0.1:{LOCAL_PORT.default}"
 COMMIT = "segments_"
-TRIES = 100
+MAX_ATTEMPTS = 100
 RESTORE_SECONDS = 600.0
 
 Result = TypeVar("Result")
@@ -51,18 +51,18 @@ class Volume:
                 shutil.rmtree(self.before, ignore_errors=True)
                 self.home.rename(self.before)
             self.restored.rename(self.home)
-        _own_folder(self.home)
+        _create_solr_directory(self.home)
 
 
-def _own_folder(path: Path) -> None:
+def _create_solr_directory(path: Path) -> None:
     path.mkdir(mode=0o700, exist_ok=True)
     os.chown(path, UID, UID)
 
 
-def as_solr(work: Callable[..., Result], *arguments: Any) -> Result:
+def as_solr(function: Callable[..., Result], *arguments: Any) -> Result:
     """Call a function as the Solr user, so that root never follows a symlink that the server created."""
     with ProcessPoolExecutor(1, multiprocessing.get_context("fork"), initializer=_become_solr) as pool:
-        return pool.submit(work, *arguments).result()
+        return pool.submit(function, *arguments).result()
 
 
 def _become_solr() -> None:
@@ -72,17 +72,17 @@ def _become_solr() -> None:
 
 
 @contextlib.contextmanager
-def copied(config: NodeConfig) -> Iterator[str]:
+def snapshot_cores(config: NodeConfig) -> Iterator[str]:
     """Commit all cores and snapshot them into the ``copy`` directory. Yield an error message, empty on success."""
     volume, problem = Volume(config), ""
     try:
         for name in cores.status(URL)[0]:
-            cores.ask(URL, f"{name}/update", commit="true", openSearcher="false")
+            cores.request(URL, f"{name}/update", commit="true", openSearcher="false")
     except cores.SolrError as error:
         problem = f"commit failed, so the copy has only the previous commit: {error}"
     try:
         shutil.rmtree(volume.copy, ignore_errors=True)
-        _own_folder(volume.copy)
+        _create_solr_directory(volume.copy)
         as_solr(copy_cores, volume.home, volume.copy)
     except OSError as error:
         problem = str(error)
@@ -110,7 +110,7 @@ def copy_cores(source: Path, target: Path) -> None:
 def _link_commit(index: Path, target: Path) -> None:
     """Link the segments, then the commit file. Lucene deletes a commit before its segments, so none can be missing."""
     linked: set[str] = set()
-    for _ in range(TRIES):
+    for _ in range(MAX_ATTEMPTS):
         commits = [path.name for path in index.iterdir() if path.name.startswith(COMMIT)]
         # List again: the first listing may have started before the commit's segments were written.
         for name in {path.name for path in index.iterdir() if path.name.startswith("_")} - linked:
@@ -121,10 +121,10 @@ def _link_commit(index: Path, target: Path) -> None:
             last = max(commits, key=lambda name: int(name.removeprefix(COMMIT), 36))
             os.link(index / last, target / last)
             return
-    raise OSError(f"cannot copy {index}: a new commit interrupted each of {TRIES} attempts")
+    raise OSError(f"cannot copy {index}: a new commit interrupted each of {MAX_ATTEMPTS} attempts")
 
 
-def take_restored(config: NodeConfig) -> dict[str, str]:
+def activate_restored_cores(config: NodeConfig) -> dict[str, str]:
     """Restart Solr with the restored cores, and return where the previous cores are kept.
 
     Raises:

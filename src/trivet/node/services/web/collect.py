@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
-from trivet.node.health.external import Deadline, Late, NoAnswer, http_get, unit_state
+from trivet.node.health.external import Deadline, NoAnswer, QueryTimeout, http_get, unit_state
 from trivet.node.health.http import Response
 from trivet.node.services.web.facts import Page, WebFacts
 from trivet.node.specs.gateway import HTTP_PORT, HTTPS_PORT
@@ -21,7 +21,9 @@ _REDIRECTS = (301, 302, 307, 308)
 def collect(config: NodeConfig, deadline: Deadline) -> WebFacts:
     facts = collect_own(config, deadline)
     # The HAProxy of a web node has no public frontend.
-    return facts if config.web_only else replace(facts, proxied=measured(lambda: _proxied(config, deadline)))
+    return (
+        facts if config.web_only else replace(facts, proxied=time_request(lambda: _request_proxied(config, deadline)))
+    )
 
 
 def collect_own(config: NodeConfig, deadline: Deadline) -> WebFacts:
@@ -29,7 +31,7 @@ def collect_own(config: NodeConfig, deadline: Deadline) -> WebFacts:
     return WebFacts(
         nginx=unit_state("nginx.service", deadline),
         php_fpm=php_fpm_state(deadline.units()),
-        direct=measured(lambda: _direct(config, deadline)),
+        direct=time_request(lambda: _request_direct(config, deadline)),
     )
 
 
@@ -42,12 +44,12 @@ def php_fpm_state(units: Mapping[str, str]) -> str:
     return min(states, key=lambda state: state in ("inactive", "failed", "masked"), default="inactive")
 
 
-def _direct(config: NodeConfig, deadline: Deadline) -> Response:
+def _request_direct(config: NodeConfig, deadline: Deadline) -> Response:
     port = config.terms[NGINX_PORT]
     return http_get(config.address, port, config.health_page, deadline, headers={"Host": config.domain})
 
 
-def _proxied(config: NodeConfig, deadline: Deadline) -> Response:
+def _request_proxied(config: NodeConfig, deadline: Deadline) -> Response:
     headers = {"Host": config.domain}
     response = http_get("127.0.0.1", HTTP_PORT.default, "/", deadline, headers=headers)
     if response.status in _REDIRECTS and response.location.startswith("https://"):
@@ -55,13 +57,15 @@ def _proxied(config: NodeConfig, deadline: Deadline) -> Response:
     return response
 
 
-def measured(request: Callable[[], Response]) -> Page:
+def time_request(request: Callable[[], Response]) -> Page:
     """Send a request, and record its status or error and its duration."""
     started = time.monotonic()
     try:
         response = request()
     except NoAnswer as error:
-        return Page(error=str(error), seconds=round(time.monotonic() - started, 3), late=isinstance(error, Late))
+        return Page(
+            error=str(error), seconds=round(time.monotonic() - started, 3), late=isinstance(error, QueryTimeout)
+        )
     return Page(status=response.status, seconds=round(time.monotonic() - started, 3))
 
 

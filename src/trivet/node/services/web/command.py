@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from trivet.node.health.config import NodeConfig
-from trivet.node.services.web.reload import QUIET_SECONDS, reload_php
+from trivet.node.services.web.reload import ACTIVE_REQUESTS_SECONDS, reload_php
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
@@ -16,7 +16,11 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
     reload = commands.add_parser("reload", help="reload PHP-FPM while other nodes serve the requests")
     reload.add_argument("units", nargs="+", metavar="UNIT")
     reload.add_argument(
-        "--wait", type=float, default=QUIET_SECONDS, metavar="SECONDS", help="time to wait for active requests"
+        "--wait",
+        type=float,
+        default=ACTIVE_REQUESTS_SECONDS,
+        metavar="SECONDS",
+        help="time to wait for active requests",
     )
     reload.set_defaults(run=run_reload)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.node.health.cluster import COMING_OR_GOING, Cluster, Rules, listed
+from trivet.node.health.cluster import TRANSITIONAL_STATES, Cluster, Rules, join_names
 from trivet.node.health.facts import NodeFacts
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.application.facts import ApplicationFacts
@@ -18,11 +18,13 @@ SERVICE = "web"
 def findings(cluster: Cluster) -> Iterator[Finding]:
     members = {name for name, _ in cluster.members()}
     node_findings = [
-        item for node, facts in cluster.machines() for item in _of_node(cluster, node, facts, proxied=node in members)
+        item
+        for node, facts in cluster.machines()
+        for item in _check_node(cluster, node, facts, proxied=node in members)
     ]
     yield from node_findings
     yield from _out_of_service(cluster)
-    yield from _of_shop(cluster)
+    yield from _check_all_drained(cluster)
     yield from server_findings(cluster, SERVICE, ("web",), node_findings)
 
 
@@ -35,22 +37,24 @@ def _out_of_service(cluster: Cluster) -> Iterator[Finding]:
             yield Finding(SERVICE, node.name, State.BUSY, reason, command, by_drain=True)
 
 
-def _of_shop(cluster: Cluster) -> Iterator[Finding]:
+def _check_all_drained(cluster: Cluster) -> Iterator[Finding]:
     """Report an outage if every reachable node is drained. A partial drain is only work in progress."""
     in_service = {node.name for node in cluster.expectation.machines if node.in_service}
     reachable = [name for name, _ in cluster.machines() if name in in_service]
     if not reachable or any(cluster.drain(SERVICE, name) is None for name in reachable):
         return
     where = (
-        "everywhere" if len(reachable) == len(in_service) else f"on {listed(reachable)}, and no other node is reachable"
+        "everywhere"
+        if len(reachable) == len(in_service)
+        else f"on {join_names(reachable)}, and no other node is reachable"
     )
     reason = f"no node serves the shop: web is drained {where}"
     yield Finding(SERVICE, None, State.BROKEN, reason, cluster.clean_command, by_drain=True)
 
 
-def _of_node(cluster: Cluster, node: str, facts: NodeFacts, *, proxied: bool) -> Iterator[Finding]:
+def _check_node(cluster: Cluster, node: str, facts: NodeFacts, *, proxied: bool) -> Iterator[Finding]:
     web = facts.of(WebFacts)
-    if unresponsive := cluster.silent(SERVICE, node, web, "nginx", web.nginx):
+    if unresponsive := cluster.unresponsive_finding(SERVICE, node, web, "nginx", web.nginx):
         yield unresponsive
         return
     yield from filter(
@@ -61,19 +65,19 @@ def _of_node(cluster: Cluster, node: str, facts: NodeFacts, *, proxied: bool) ->
         ),
     )
     # The direct request may fail during a reload. The proxied one must not, because HAProxy then uses another node.
-    if not {web.nginx, web.php_fpm} & set(COMING_OR_GOING):
-        yield from _of_page(cluster, node, facts, "the local nginx", web.direct, "nginx")
+    if not {web.nginx, web.php_fpm} & set(TRANSITIONAL_STATES):
+        yield from _check_page(cluster, node, facts, "the local nginx", web.direct, "nginx")
     if proxied:
-        yield from _of_page(cluster, node, facts, "the local HAProxy", web.proxied, "haproxy")
+        yield from _check_page(cluster, node, facts, "the local HAProxy", web.proxied, "haproxy")
 
 
-def _of_page(cluster: Cluster, node: str, facts: NodeFacts, way: str, page: Page, unit: str) -> Iterator[Finding]:
+def _check_page(cluster: Cluster, node: str, facts: NodeFacts, route: str, page: Page, unit: str) -> Iterator[Finding]:
     """Report any status but 200 as broken, or as busy if a change announced it. No response is always broken."""
     if page.status == 200:
         return
     announced = facts.host.announced
     if page.status and announced is not None:
-        reason = f"the page through {way} returns {page.status}, as announced by {announced.owner}"
+        reason = f"the page through {route} returns {page.status}, as announced by {announced.owner}"
         yield Finding(SERVICE, node, State.BUSY, reason, cluster.logs(node, unit))
         return
     application = facts.of(ApplicationFacts)
@@ -82,7 +86,7 @@ def _of_page(cluster: Cluster, node: str, facts: NodeFacts, way: str, page: Page
         yield Finding(SERVICE, node, State.BROKEN, "no application has been deployed yet", command)
         return
     outcome = f"returns {page.status}" if page.status else f"does not load: {page.error or 'no response'}"
-    reason = f"the page through {way} {outcome}"
+    reason = f"the page through {route} {outcome}"
     yield Finding(SERVICE, node, State.BROKEN, reason, cluster.logs(node, unit), late=page.late)
 
 

@@ -12,7 +12,7 @@ from typing import Any
 
 from trivet.release.project.findings import Report
 
-LARGEST_BYTES = 32 * 2**20
+MAX_FILE_BYTES = 32 * 2**20
 GIT_SECONDS = 60
 
 
@@ -42,9 +42,9 @@ class Files:
             return ""
         file = self.folder / path
         try:
-            if file.stat().st_size <= LARGEST_BYTES:
+            if file.stat().st_size <= MAX_FILE_BYTES:
                 return file.read_text(encoding="utf-8-sig", errors="replace")
-            problem = f"is larger than {LARGEST_BYTES // 2**20} MiB"
+            problem = f"is larger than {MAX_FILE_BYTES // 2**20} MiB"
         except OSError as error:
             problem = f"cannot be read: {error.strerror}"
         self._report.error(self.name(path), 0, "", problem)
@@ -83,12 +83,12 @@ class Files:
         return result.returncode == 0
 
 
-def mapping(value: object) -> dict[str, Any]:
+def as_dict(value: object) -> dict[str, Any]:
     """Return ``value`` if it is a JSON object, otherwise an empty dict. PHP writes an empty object as ``[]``."""
     return value if isinstance(value, dict) else {}
 
 
-def objects(value: object) -> list[dict[str, Any]]:
+def child_objects(value: object) -> list[dict[str, Any]]:
     """Return the elements of a JSON array or object that are themselves objects."""
     items = value.values() if isinstance(value, dict) else value if isinstance(value, list) else ()
     return [item for item in items if isinstance(item, dict)]

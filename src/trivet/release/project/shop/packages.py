@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from trivet.release.project.shop import constraints, versions
-from trivet.release.project.shop.files import Files, mapping, objects
+from trivet.release.project.shop.files import Files, as_dict, child_objects
 
 MANIFEST, LOCK, AUTH = "composer.json", "composer.lock", "auth.json"
 INSTALLED = "vendor/composer/installed.json"
@@ -64,16 +64,16 @@ class Packages:
 def read_packages(files: Files) -> Packages:
     """Read the Composer files of an application. Development packages are not installed, and do not count."""
     manifest, lock = files.document(MANIFEST), files.document(LOCK)
-    locked = objects(lock.get("packages"))
+    locked = child_objects(lock.get("packages"))
     requirements = [
         (str(name).lower(), str(constraint), str(package.get("name")))
         for package in ({**manifest, "name": MANIFEST}, *locked)
-        for name, constraint in mapping(package.get("require")).items()
+        for name, constraint in as_dict(package.get("require")).items()
     ][::-1]
     provided = {
-        name for package in (manifest, *locked) for key in ("provide", "replace") for name in mapping(package.get(key))
+        name for package in (manifest, *locked) for key in ("provide", "replace") for name in as_dict(package.get(key))
     }
-    platform = mapping(mapping(manifest.get("config")).get("platform"))
+    platform = as_dict(as_dict(manifest.get("config")).get("platform"))
     vendored = is_vendored(files)
     product, version = _product(manifest, locked)
     return Packages(
@@ -100,11 +100,11 @@ def is_vendored(files: Files) -> bool:
 
 def hosts_with_credentials(auth: Mapping[str, Any]) -> set[str]:
     """Return the hosts listed in a document in ``auth.json`` format."""
-    return {host for method in auth.values() for host in mapping(method)}
+    return {host for method in auth.values() for host in as_dict(method)}
 
 
 def _versions(document: Mapping[str, Any]) -> set[tuple[str, str]]:
-    return {(str(item.get("name")), str(item.get("version"))) for item in objects(document.get("packages"))}
+    return {(str(item.get("name")), str(item.get("version"))) for item in child_objects(document.get("packages"))}
 
 
 def _product(manifest: Mapping[str, Any], locked: list[dict[str, Any]]) -> tuple[str, str]:
@@ -112,7 +112,7 @@ def _product(manifest: Mapping[str, Any], locked: list[dict[str, Any]]) -> tuple
         return "", ""
     candidates = [
         *((BASE.fullmatch(str(item.get("name"))), item.get("version")) for item in locked),
-        *((EDITION.fullmatch(name.lower()), version) for name, version in mapping(manifest.get("require")).items()),
+        *((EDITION.fullmatch(name.lower()), version) for name, version in as_dict(manifest.get("require")).items()),
     ]
     for match, version in candidates:
         if match is not None:
@@ -123,9 +123,9 @@ def _product(manifest: Mapping[str, Any], locked: list[dict[str, Any]]) -> tuple
 def _private_hosts(
     manifest: Mapping[str, Any], locked: list[dict[str, Any]], auth: Mapping[str, Any]
 ) -> tuple[str, ...]:
-    repositories = objects(manifest.get("repositories"))
-    downloads = [mapping(item.get("dist")) for item in locked] or repositories
-    covered = hosts_with_credentials(auth) | hosts_with_credentials(mapping(manifest.get("config")))
+    repositories = child_objects(manifest.get("repositories"))
+    downloads = [as_dict(item.get("dist")) for item in locked] or repositories
+    covered = hosts_with_credentials(auth) | hosts_with_credentials(as_dict(manifest.get("config")))
     for repository in repositories:
         if (url := URL.match(str(repository.get("url")))) and (url["login"] or repository.get("options")):
             covered.add(url["host"])

@@ -9,11 +9,11 @@ from dataclasses import replace
 from trivet.node.specs import debian, magento, php
 from trivet.release.project import nodejs
 from trivet.release.project.application import Application
-from trivet.release.project.findings import Report, near
-from trivet.release.project.shop.files import Files, mapping
+from trivet.release.project.findings import Report, did_you_mean
+from trivet.release.project.shop.files import Files, as_dict
 from trivet.release.project.shop.packages import LOCK, MANIFEST, Packages
 from trivet.release.project.trivet_yaml import FILE as OWN_FILE
-from trivet.release.project.trivet_yaml import Own
+from trivet.release.project.trivet_yaml import TrivetSettings
 
 NVMRC, PACKAGE_JSON = ".nvmrc", "package.json"
 STAGES_FILE = ".magento.env.yaml"
@@ -23,20 +23,24 @@ PACKAGED, UNAVAILABLE = php.Availability.PACKAGED, php.Availability.UNAVAILABLE
 
 def uses_recipe(application: Application) -> bool:
     """Return whether the deploy hook runs the built-in recipe."""
-    return magento.runs(application.hooks.get("deploy", ""), magento.DEPLOY)
+    return magento.hook_calls(application.hooks.get("deploy", ""), magento.DEPLOY)
 
 
-def completed(application: Application, files: Files, packages: Packages, own: Own, report: Report) -> Application:
+def complete_application(
+    application: Application, files: Files, packages: Packages, trivet_settings: TrivetSettings, report: Report
+) -> Application:
     """Add the extensions of the lock file, the Node.js version, and the recipe's settings from ``.trivet.yaml``."""
-    known = {php.canonical(name) for name in (*application.extensions, *application.disabled_extensions)}
+    known = {php.normalize_extension(name) for name in (*application.extensions, *application.disabled_extensions)}
     known |= {*php.loaded_extensions(application.version, ()), *php.COMPILED_IN, *php.COMPILED_IN_SINCE}
     # Leave out extensions that Trivet cannot install; Composer rejects them unless the build hook overrides that.
-    required = {php.canonical(name) for name in packages.extensions if _availability(name, application) is PACKAGED}
-    settings = _recipe_settings(application, own, report)
+    required = {
+        php.normalize_extension(name) for name in packages.extensions if _availability(name, application) is PACKAGED
+    }
+    settings = _recipe_settings(application, trivet_settings, report)
     return replace(
         application,
         extensions=(*application.extensions, *sorted(required - known)),
-        nodejs=_nodejs(application, files, own, report),
+        nodejs=_nodejs_requirement(application, files, trivet_settings, report),
         environment={**application.environment, **settings},
     )
 
@@ -62,18 +66,18 @@ def _check_extensions(application: Application, packages: Packages, report: Repo
     file, key = application.file, "runtime.extensions"
     for name in application.extensions:
         if _availability(name, application) is UNAVAILABLE:
-            report.error(file, 0, key, f"unknown extension `{name}`{near(name, php.PACKAGE_OF)}")
-        elif reason := php.UNSERVED.get(php.canonical(name)):
+            report.error(file, 0, key, f"unknown extension `{name}`{did_you_mean(name, php.PACKAGE_OF)}")
+        elif reason := php.UNSUPPORTED.get(php.normalize_extension(name)):
             report.warning(file, 0, key, f"`{name}` is not available ({reason}); the application runs without it")
     key = "runtime.disabled_extensions"
-    required = {php.canonical(name): owner for name, owner in packages.extensions.items()}
+    required = {php.normalize_extension(name): owner for name, owner in packages.extensions.items()}
     reasons = php.not_disabled(application.version, application.extensions, application.disabled_extensions)
     for name in application.disabled_extensions:
         if _availability(name, application) not in (PACKAGED, php.Availability.BUILT_IN):
             report.warning(file, 0, key, f"`{name}` is not an extension that can be disabled here")
         elif name in reasons:
             report.warning(file, 0, key, f"`{name}` stays enabled: {reasons[name]}")
-        elif owner := required.get(php.canonical(name)):
+        elif owner := required.get(php.normalize_extension(name)):
             report.warning(file, 0, key, f"`{name}` is disabled, but {owner} requires it")
 
 
@@ -83,7 +87,8 @@ def missing_extensions(application: Application, packages: Packages) -> dict[str
     return {
         name: owner
         for name, owner in packages.extensions.items()
-        if php.canonical(name) not in loaded and not php.is_compiled_in(php.canonical(name), application.version)
+        if php.normalize_extension(name) not in loaded
+        and not php.is_compiled_in(php.normalize_extension(name), application.version)
     }
 
 
@@ -111,8 +116,12 @@ def _check_shop(application: Application, files: Files, packages: Packages, repo
         report.warning(files.name(magento.ENV_FILE), 0, "", f"{message}. {advice}")
 
 
-def _recipe_settings(application: Application, own: Own, report: Report) -> dict[str, str]:
-    settings = {name: getattr(own, name) for name in ("static", "env") if getattr(own, name) != getattr(Own(), name)}
+def _recipe_settings(application: Application, trivet_settings: TrivetSettings, report: Report) -> dict[str, str]:
+    settings = {
+        name: getattr(trivet_settings, name)
+        for name in ("static", "env")
+        if getattr(trivet_settings, name) != getattr(TrivetSettings(), name)
+    }
     if uses_recipe(application):
         return {magento.SETTINGS_VARIABLE: json.dumps(settings)} if settings else {}
     for name in settings:
@@ -121,17 +130,17 @@ def _recipe_settings(application: Application, own: Own, report: Report) -> dict
     return {}
 
 
-def _nodejs(application: Application, files: Files, own: Own, report: Report) -> str:
+def _nodejs_requirement(application: Application, files: Files, trivet_settings: TrivetSettings, report: Report) -> str:
     settings_key = f"applications.{application.name}.nodejs"
     if application.runtime == "nodejs":
-        if own.nodejs:
+        if trivet_settings.nodejs:
             report.warning(OWN_FILE, 0, settings_key, "has no effect: `type` sets the version of this application")
         return ""
     themes = []
-    if magento.runs(application.hooks.get("build", ""), magento.BUILD):
+    if magento.hook_calls(application.hooks.get("build", ""), magento.BUILD):
         themes = sorted(f"{path.parent.relative_to(files.folder)}/" for path in files.folder.glob(magento.TAILWIND))
-    if own.nodejs:
-        file, key, requirement = OWN_FILE, settings_key, own.nodejs
+    if trivet_settings.nodejs:
+        file, key, requirement = OWN_FILE, settings_key, trivet_settings.nodejs
     elif themes or nodejs.uses_nodejs(application):
         file, key, requirement = _declared_nodejs(files, ["", *themes])
     else:
@@ -140,7 +149,7 @@ def _nodejs(application: Application, files: Files, own: Own, report: Report) ->
         return ANY_NODEJS if themes else ""
     selection = nodejs.select(requirement, debian.DEFAULT)
     if selection.warning:
-        add = report.error if own.nodejs and not selection.supported else report.warning
+        add = report.error if trivet_settings.nodejs and not selection.supported else report.warning
         add(file, 0, key, selection.warning)
     return requirement
 
@@ -151,6 +160,6 @@ def _declared_nodejs(files: Files, folders: list[str]) -> tuple[str, str, str]:
         lines = (line.partition("#")[0].strip() for line in files.text(folder + NVMRC).splitlines())
         if version := next(filter(None, lines), ""):
             return files.name(folder + NVMRC), "", version
-        if version := mapping(files.document(folder + PACKAGE_JSON).get("engines")).get("node", ""):
+        if version := as_dict(files.document(folder + PACKAGE_JSON).get("engines")).get("node", ""):
             return files.name(folder + PACKAGE_JSON), "engines.node", str(version)
     return "", "", ""

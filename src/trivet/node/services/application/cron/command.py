@@ -12,12 +12,12 @@ from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import hooks
 from trivet.node.services.application.cron import units
-from trivet.node.services.application.cron.scheduler import Scheduler, serving
+from trivet.node.services.application.cron.scheduler import Scheduler, active_instance
 from trivet.node.services.application.cron.state import CHANGE_PAUSE, OPERATOR_PAUSE, CronState, due_minutes
 from trivet.node.services.application.releases import Store
 from trivet.node.services.application.schedule import Cron
 
-LOOKED_AHEAD_MINUTES = 7 * 24 * 60
+LOOKAHEAD_MINUTES = 7 * 24 * 60
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
@@ -55,7 +55,7 @@ def run_serve(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
 def run_list(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """List the crons. ``due`` names those that are waiting or running."""
     state = CronState(Store(NodeConfig.from_mapping(config)).directory)
-    crons = active.all_crons if (active := serving()) else ()
+    crons = active.all_crons if (active := active_instance()) else ()
     now = int(time.time()) // 60
     done, is_paused = state.done(now), state.pauses.get(OPERATOR_PAUSE) is not None
     runs = {cron: state.last_run(cron.name) for cron in crons}
@@ -82,21 +82,21 @@ def next_due(cron: Cron, now: int) -> int | None:
     Args:
         now: minutes since the epoch.
     """
-    for minute in range(now + 1, now + LOOKED_AHEAD_MINUTES):
+    for minute in range(now + 1, now + LOOKAHEAD_MINUTES):
         if cron.due(minute):
             return minute * 60
     return None
 
 
 def run_one(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    active = serving()
+    active = active_instance()
     cron = next((cron for cron in active.all_crons if cron.name == args.name), None) if active else None
     owner = active.owner(cron) if active and cron else None
     if owner is None or cron is None:
         raise AgentError(f"the application has no cron {args.name}")
     unit = f"{units.UNIT}{cron.name}-by-hand.service"
-    argv = hooks.within(owner, unit, cron.timeout_seconds, [hooks.SHELL, "-c", cron.command])
-    code, last = hooks.shown(argv, cron.timeout_seconds)
+    argv = hooks.instance_command(owner, unit, cron.timeout_seconds, [hooks.SHELL, "-c", cron.command])
+    code, last = hooks.run_streaming(argv, cron.timeout_seconds)
     return {"cron": cron.name, "code": code, "last": last}
 
 

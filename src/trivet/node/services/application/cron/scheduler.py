@@ -19,7 +19,7 @@ from trivet.node.common.errors import AgentError
 from trivet.node.services.application import instance
 from trivet.node.services.application.cron import units
 from trivet.node.services.application.cron.state import (
-    CLAIMS_KEPT_SECONDS,
+    CLAIM_RETENTION_SECONDS,
     HEARTBEAT_SECONDS,
     HOLDER,
     LOCK,
@@ -36,7 +36,7 @@ POLL_SECONDS = 1.0
 RETRY_SECONDS = 5.0
 
 
-def serving() -> Instance | None:
+def active_instance() -> Instance | None:
     name = instance.current()
     return instance.load(name) if name is not None else None
 
@@ -60,7 +60,7 @@ class Scheduler:
                     logged = ""
                     if held:
                         _log("acquired the cron lock")
-                        self._while_held()
+                        self._schedule_while_locked()
                         _log("lost the cron lock to another node")
             except (OSError, AgentError) as error:
                 if str(error) != logged:
@@ -80,7 +80,7 @@ class Scheduler:
             replace_file(self._state.directory / HOLDER, self._node, PRIVATE)
             yield True
 
-    def _while_held(self) -> None:
+    def _schedule_while_locked(self) -> None:
         while self._state.holder() == self._node:
             now = int(time.time()) // 60
             self._clean_up()
@@ -96,7 +96,7 @@ class Scheduler:
         Args:
             now: Minutes since the epoch.
         """
-        active, done = serving(), self._state.done(now)
+        active, done = active_instance(), self._state.done(now)
         waiting: dict[str, float] = {}
         failures: dict[str, int] = {}
         for owner in active.together if active else ():
@@ -152,7 +152,7 @@ class Scheduler:
 
     def _clean_up(self) -> None:
         if time.time() >= self._next_cleanup:
-            self._next_cleanup = time.time() + CLAIMS_KEPT_SECONDS
+            self._next_cleanup = time.time() + CLAIM_RETENTION_SECONDS
             # Read the exit codes before reset-failed discards them.
             self.watch()
             units.reset_failed()

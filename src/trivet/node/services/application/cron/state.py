@@ -21,12 +21,12 @@ LOCK, HOLDER, CLAIMS, PAUSED, DONE = "cron.lock", "cron-node", "crons", "cron-pa
 STATUS = f"{CLAIMS}/status"
 CHANGE_PAUSE, OPERATOR_PAUSE = "crons", "operator"
 """Separate flags, so that the end of a deploy does not clear an operator's pause."""
-LONGEST_WAIT_MINUTES = 24 * 60
+MAX_CATCH_UP_MINUTES = 24 * 60
 """Missed runs older than this are skipped."""
 HEARTBEAT_SECONDS = 10.0
 LOST_SECONDS = 30.0
 """A run without a heartbeat for this long is considered lost with its node."""
-CLAIMS_KEPT_SECONDS = 3600.0
+CLAIM_RETENTION_SECONDS = 3600.0
 
 
 @dataclass(frozen=True)
@@ -67,7 +67,7 @@ class CronState:
     def done(self, now: int) -> int:
         """Return the last minute whose due crons have all started; the previous minute if no cron has ever run."""
         with contextlib.suppress(OSError, ValueError):
-            return max(int((self.directory / DONE).read_text(encoding="utf-8")), now - LONGEST_WAIT_MINUTES)
+            return max(int((self.directory / DONE).read_text(encoding="utf-8")), now - MAX_CATCH_UP_MINUTES)
         return now - 1
 
     def set_done(self, minute: int) -> None:
@@ -111,7 +111,7 @@ class CronState:
         """Remove claims older than an hour. By then the last-run record prevents a repeat."""
         for path in self._claims.glob("*.*"):
             minute = path.name.rpartition(".")[2]
-            if minute.isdecimal() and int(minute) * 60 < time.time() - CLAIMS_KEPT_SECONDS:
+            if minute.isdecimal() and int(minute) * 60 < time.time() - CLAIM_RETENTION_SECONDS:
                 path.unlink(missing_ok=True)
 
 

@@ -16,7 +16,7 @@ def unit_of(name: str, minute: int) -> str:
     return f"{UNIT}{name}-{minute}.service"
 
 
-def start_command(found: Instance, cron: Cron, unit: str) -> list[str]:
+def start_command(instance: Instance, cron: Cron, unit: str) -> list[str]:
     settings = [
         "ExitType=cgroup",  # Magento's cron leaves children behind, which are part of the run.
         "OOMPolicy=continue",  # They are independent jobs: an OOM kill of one must not stop the others.
@@ -29,11 +29,11 @@ def start_command(found: Instance, cron: Cron, unit: str) -> list[str]:
     ]
     argv = [hooks.SHELL, "-c", cron.command]
     # systemd remembers the result of a unit only if it has failed.
-    return hooks.within(found, unit, cron.timeout_seconds, argv, *settings, ways=())
+    return hooks.instance_command(instance, unit, cron.timeout_seconds, argv, *settings, run_options=())
 
 
-def start(found: Instance, cron: Cron, unit: str) -> None:
-    run_command(start_command(found, cron, unit), 60.0)
+def start(instance: Instance, cron: Cron, unit: str) -> None:
+    run_command(start_command(instance, cron, unit), 60.0)
 
 
 def exit_code(unit: str) -> int | None:

@@ -36,10 +36,10 @@ def effect_of(table: str, before: str, after: str) -> Effect | None:
         [part for part in new_parts if part not in old_parts],
     )
     if removed or not added:
-        return Effect(f"{table} changes or drops {_named(removed) or 'its column order'}", only_adds=False)
-    if restrictive := [part for part in added if _limits(part)]:
-        return Effect(f"{table} adds {_named(restrictive)}, which may reject rows", only_adds=False)
-    return Effect(f"{table} adds {_named(added)}", only_adds=True)
+        return Effect(f"{table} changes or drops {_describe_parts(removed) or 'its column order'}", only_adds=False)
+    if restrictive := [part for part in added if _can_reject_rows(part)]:
+        return Effect(f"{table} adds {_describe_parts(restrictive)}, which may reject rows", only_adds=False)
+    return Effect(f"{table} adds {_describe_parts(added)}", only_adds=True)
 
 
 def _parts(definition: str) -> list[str]:
@@ -48,7 +48,7 @@ def _parts(definition: str) -> list[str]:
     return [COUNTER.sub("", line, count=1) if line.startswith(")") else line for line in lines]
 
 
-def _limits(part: str) -> bool:
+def _can_reject_rows(part: str) -> bool:
     """Return whether a new column or key could reject a row written by code that does not know about it."""
     if not part.startswith("`"):
         return not part.startswith(("KEY ", "FULLTEXT KEY "))
@@ -56,11 +56,11 @@ def _limits(part: str) -> bool:
     return " NOT NULL" in bare and " DEFAULT " not in bare
 
 
-def _named(parts: list[str]) -> str:
-    return ", ".join(map(_name, parts))
+def _describe_parts(parts: list[str]) -> str:
+    return ", ".join(map(_describe_part, parts))
 
 
-def _name(part: str) -> str:
+def _describe_part(part: str) -> str:
     match = re.search(NAME, part)
     if match is None or part.startswith(")"):
         return "its options"

@@ -18,10 +18,10 @@ from trivet.node.services.application.upgrade.pending import Pending, Statement
 from trivet.node.services.application.upgrade.rehearsal import Rehearsed, rehearse
 from trivet.node.specs.application import LOCAL
 
-QUICK_SECONDS = 10.0
+MAX_ADDITION_SECONDS = 10.0
 """Slower additions are left to the hook. Requests are held either way, and the hook has no time limit."""
 REHEARSAL = LOCAL.default / ".rehearsal"
-DUE = "additions.json"
+PLAN_FILE = "additions.json"
 """File with the statements still to run in place of ``setup:upgrade``. Exists only if the instance can skip it."""
 
 
@@ -40,86 +40,89 @@ class Forecast:
     seconds: float = 0.0
 
 
-def judge(reasons: Sequence[str], lacks: Pending, changes: Sequence[Rehearsed]) -> Forecast:
+def build_forecast(reasons: Sequence[str], missing: Pending, changes: Sequence[Rehearsed]) -> Forecast:
     seconds = round(sum(change.seconds for change in changes), 2)
-    all_reasons = [change.effect.words for change in changes if not change.effect.only_adds or seconds > QUICK_SECONDS]
-    all_reasons += [*lacks.reasons, *reasons]
-    if lacks.triggers:
-        all_reasons.append(f"the triggers of {lacks.triggers[0].table} do not match the indexers")
+    all_reasons = [
+        change.effect.words for change in changes if not change.effect.only_adds or seconds > MAX_ADDITION_SECONDS
+    ]
+    all_reasons += [*missing.reasons, *reasons]
+    if missing.triggers:
+        all_reasons.append(f"the triggers of {missing.triggers[0].table} do not match the indexers")
     return Forecast(
         tuple(all_reasons), () if all_reasons else tuple(change.effect.words for change in changes), seconds
     )
 
 
-def foresee(found: Instance, serving: Instance) -> Forecast:
+def predict(instance: Instance, active: Instance) -> Forecast:
     """Predict a release's database changes. Any uncertainty is a reason to run ``setup:upgrade``."""
-    forget(found)
+    discard_plan(instance)
     reasons = []
-    if relationships(found).keys() != relationships(serving).keys() or _queues(found) != _queues(serving):
+    if relationships(instance).keys() != relationships(active).keys() or _queues(instance) != _queues(active):
         reasons.append("the application's services have changed")
     try:
-        live = sql.database_in(sql.settings_of(found), found.user)
-        if not stamp.fits(found, live):
+        live = sql.database_from_env_php(sql.read_env_php(instance), instance.user)
+        if not stamp.matches(instance, live):
             changed = [
-                f"the setup files of {name} have changed" for name in schema.set_up_otherwise(serving.code, found.code)
+                f"the setup files of {name} have changed"
+                for name in schema.modules_with_changed_setup(active.code, instance.code)
             ]
             reasons += changed or ["the database was last set up elsewhere, or for another release"]
-        missing = pending.ask(found, pending.SCHEMA, *([] if reasons else [pending.TRIGGERS]))
+        missing = pending.query(instance, pending.SCHEMA, *([] if reasons else [pending.TRIGGERS]))
         changes = rehearse(missing.statements, live, REHEARSAL)
     except AgentError as error:
         return Forecast((*reasons, f"the database changes could not be determined ({error})"))
-    forecast = judge(reasons, missing, changes)
+    forecast = build_forecast(reasons, missing, changes)
     if not forecast.reasons:
-        _keep(found, live, [change.statement for change in changes])
+        _write_plan(instance, live, [change.statement for change in changes])
     return forecast
 
 
-def _queues(found: Instance) -> object:
+def _queues(instance: Instance) -> object:
     """Return the queue configuration, which selects the broker on which ``setup:upgrade`` creates the queues."""
-    return hooks.variables_of(found).get("QUEUE_CONFIGURATION")
+    return hooks.variables_of(instance).get("QUEUE_CONFIGURATION")
 
 
-def forget(found: Instance) -> None:
+def discard_plan(instance: Instance) -> None:
     """Discard the planned statements, so that the instance's hook runs ``setup:upgrade``."""
-    (found.directory / DUE).unlink(missing_ok=True)
+    (instance.directory / PLAN_FILE).unlink(missing_ok=True)
 
 
-def is_upgraded(found: Instance) -> bool:
+def is_upgraded(instance: Instance) -> bool:
     """Return whether the database is known to be up to date for a release."""
-    return (found.directory / DUE).is_file() and not _due(found)[1]
+    return (instance.directory / PLAN_FILE).is_file() and not _read_plan(instance)[1]
 
 
-def extend(found: Instance) -> int:
+def apply_plan(instance: Instance) -> int:
     """Run the planned statements and return their count.
 
     Requests must be held meanwhile: Galera aborts transactions that have the affected tables open.
     """
-    live, statements = _due(found)
+    live, statements = _read_plan(instance)
     live.ask(sql.script([item.text for item in statements]))
-    _keep(found, live, [])
+    _write_plan(instance, live, [])
     return len(statements)
 
 
-def follow_up(found: Instance) -> int:
-    triggers = pending.ask(found, pending.TRIGGERS).triggers
-    _keep(found, _due(found)[0], triggers)
+def plan_triggers(instance: Instance) -> int:
+    triggers = pending.query(instance, pending.TRIGGERS).triggers
+    _write_plan(instance, _read_plan(instance)[0], triggers)
     return len(triggers)
 
 
-def _keep(found: Instance, live: sql.Database, statements: Sequence[Statement]) -> None:
+def _write_plan(instance: Instance, live: sql.Database, statements: Sequence[Statement]) -> None:
     replace_file(
-        found.directory / DUE,
+        instance.directory / PLAN_FILE,
         json.dumps({"database": asdict(live), "statements": list(map(asdict, statements))}),
         PRIVATE,
     )
 
 
-def _due(found: Instance) -> tuple[sql.Database, list[Statement]]:
+def _read_plan(instance: Instance) -> tuple[sql.Database, list[Statement]]:
     try:
-        plan = ADDITIONS.checked(json.loads((found.directory / DUE).read_text(encoding="utf-8")))
+        plan = ADDITIONS.checked(json.loads((instance.directory / PLAN_FILE).read_text(encoding="utf-8")))
     except FileNotFoundError as error:
-        raise AgentError(f"no database changes were planned for {found.name} on this node") from error
+        raise AgentError(f"no database changes were planned for {instance.name} on this node") from error
     except LaterFormat as error:
-        raise AgentError(f"{found.directory / DUE}: {error}") from error
+        raise AgentError(f"{instance.directory / PLAN_FILE}: {error}") from error
     statements = [Statement(**known_keys(Statement, item)) for item in plan["statements"]]
     return sql.Database(**known_keys(sql.Database, plan["database"])), statements

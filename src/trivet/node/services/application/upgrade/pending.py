@@ -9,11 +9,11 @@ from trivet.node.services.application import hooks, instance
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.schema import CONFIGURATION
 
-SECONDS = 300.0
-BUILT = (CONFIGURATION, "app/etc/di.xml", "app/etc/db_schema.xml")
+TIMEOUT_SECONDS = 300.0
+BUILT_FILES = (CONFIGURATION, "app/etc/di.xml", "app/etc/db_schema.xml")
 """Until the deploy hook has run, the mount still has the old release's versions of these files."""
 
-BEGIN = r"""
+BOOTSTRAP = r"""
 use Magento\Framework as F;
 use Magento\Framework\Setup\Declaration\Schema as S;
 
@@ -125,11 +125,11 @@ class Pending:
     triggers: tuple[Statement, ...] = ()
 
 
-def ask(found: Instance, *questions: str) -> Pending:
+def query(target: Instance, *questions: str) -> Pending:
     """Run the :data:`SCHEMA` check, the :data:`TRIGGERS` check or both in a release, without changing the database."""
-    for path in BUILT:
-        instance.need_mount_point(found, path, hooks.account_of(found))
-    bind_mounts = (instance.built(found, path) for path in BUILT)
-    result = hooks.ask_php(found, "".join((BEGIN, *questions)), SECONDS, *bind_mounts)
+    for path in BUILT_FILES:
+        instance.ensure_mount_point(target, path, hooks.account_of(target))
+    bind_mounts = (instance.built_file_setting(target, path) for path in BUILT_FILES)
+    result = hooks.evaluate_php(target, "".join((BOOTSTRAP, *questions)), TIMEOUT_SECONDS, *bind_mounts)
     statements, triggers = (tuple(Statement(*item) for item in result[key]) for key in ("statements", "triggers"))
     return Pending(tuple(dict.fromkeys(result["reasons"])), statements, triggers)

@@ -26,13 +26,13 @@ POLL_SECONDS = 0.1
 COPY = "copy"
 INSTANT = ", ALGORITHM=INSTANT"
 """Makes the server reject a change that would read the rows."""
-SERVER = (
+SERVER_OPTIONS = (
     *("--skip-networking", "--skip-grant-tables", "--character-set-server=utf8mb4", "--max-allowed-packet=1G"),
     *("--skip-ssl", "--skip-log-bin"),
     *("--loose-character-set-collations=", "--innodb-buffer-pool-size=128M", "--innodb-log-file-size=32M"),
     *("--innodb-flush-log-at-trx-commit=0", "--skip-innodb-doublewrite", "--innodb-undo-tablespaces=0"),
 )
-SIZES = (
+SIZES_QUERY = (
     "SELECT TABLE_NAME, IFNULL(TABLE_ROWS, 0), IFNULL(AVG_ROW_LENGTH, 0) FROM information_schema.TABLES"
     " WHERE TABLE_SCHEMA = DATABASE()"
 )
@@ -52,7 +52,7 @@ class Rehearsed:
     seconds: float
 
 
-def rehearse(statements: Sequence[Statement], live: Database, folder: Path) -> list[Rehearsed]:
+def rehearse(statements: Sequence[Statement], live: Database, directory: Path) -> list[Rehearsed]:
     """Return the statements that have an effect, in order. The live database is only read.
 
     Args:
@@ -60,18 +60,18 @@ def rehearse(statements: Sequence[Statement], live: Database, folder: Path) -> l
     """
     if not statements:
         return []
-    rows = (line.split("\t") for line in live.ask(SIZES).split("\n") if line)
+    rows = (line.split("\t") for line in live.ask(SIZES_QUERY).split("\n") if line)
     sizes = {name: (int(count), int(width)) for name, count, width in rows}
-    with _server(folder, live.user) as copy:
+    with _server(directory, live.user) as copy:
         # Empty tables are enough to see a statement's effect. Copy rows only if the duration depends on them.
         _copy_empty(statements, sizes, live, copy)
         statements = _with_net_effect(statements, copy)
         _copy_empty(statements, sizes, live, copy)
-        changes = [change for item in statements if (change := _tried(item, copy)) is not None]
+        changes = [change for item in statements if (change := _try_statement(item, copy)) is not None]
         slow = {change.statement.table for change in changes if _reads_rows(change.statement)} & sizes.keys()
         factors = {table: _sample(table, *sizes[table], live, copy) for table in sorted(slow)}
         return [
-            _scaled(change, factors[change.statement.table], copy) if change.statement.table in slow else change
+            _estimate(change, factors[change.statement.table], copy) if change.statement.table in slow else change
             for change in changes
         ]
 
@@ -102,28 +102,28 @@ def _with_net_effect(statements: Sequence[Statement], copy: Database) -> Sequenc
     return [item for item in statements if item.table in changed]
 
 
-def _tried(statement: Statement, copy: Database) -> Rehearsed | None:
+def _try_statement(statement: Statement, copy: Database) -> Rehearsed | None:
     before = _definition(statement.table, copy)
-    statement, seconds = _quickest(statement, copy)
+    statement, seconds = _run_fastest_form(statement, copy)
     effect = effect_of(statement.table, before, _definition(statement.table, copy))
     return Rehearsed(statement, effect, seconds) if effect else None
 
 
-def _quickest(statement: Statement, copy: Database) -> tuple[Statement, float]:
+def _run_fastest_form(statement: Statement, copy: Database) -> tuple[Statement, float]:
     if _reads_rows(statement):
         with contextlib.suppress(AgentError):
             instant = Statement(statement.table, statement.text + INSTANT)
-            return instant, _timed(instant, copy)
-    return statement, _timed(statement, copy)
+            return instant, _time_statement(instant, copy)
+    return statement, _time_statement(statement, copy)
 
 
 def _reads_rows(statement: Statement) -> bool:
     return statement.text.startswith("ALTER ") and not statement.text.endswith(INSTANT)
 
 
-def _scaled(one: Rehearsed, factor: float, copy: Database) -> Rehearsed:
-    seconds = _timed(one.statement, copy)
-    return Rehearsed(one.statement, one.effect, seconds * factor if _reads_rows(one.statement) else seconds)
+def _estimate(change: Rehearsed, factor: float, copy: Database) -> Rehearsed:
+    seconds = _time_statement(change.statement, copy)
+    return Rehearsed(change.statement, change.effect, seconds * factor if _reads_rows(change.statement) else seconds)
 
 
 def _sample(table: str, rows: int, width: int, live: Database, copy: Database) -> float:
@@ -138,7 +138,7 @@ def _sample(table: str, rows: int, width: int, live: Database, copy: Database) -
     return rows * math.log(rows) / (limit * math.log(limit))
 
 
-def _timed(statement: Statement, copy: Database) -> float:
+def _time_statement(statement: Statement, copy: Database) -> float:
     elapsed_query = "SELECT TIMESTAMPDIFF(MICROSECOND, @began, NOW(6))"
     try:
         return int(copy.ask(f"SET @began = NOW(6);\n{script([statement.text])}{elapsed_query}")) / 1e6
@@ -157,26 +157,28 @@ def _definitions(tables: Collection[str], copy: Database) -> dict[str, str]:
 
 
 @contextlib.contextmanager
-def _server(folder: Path, user: str) -> Iterator[Database]:
+def _server(directory: Path, user: str) -> Iterator[Database]:
     """Run an empty server that only ``user`` can reach. It is killed when this process exits for any reason."""
-    shutil.rmtree(folder, ignore_errors=True)
-    (folder / COPY).mkdir(parents=True)
-    folder.chmod(0o700)
+    shutil.rmtree(directory, ignore_errors=True)
+    (directory / COPY).mkdir(parents=True)
+    directory.chmod(0o700)
     path_options = [
-        f"--datadir={folder}",
-        f"--tmpdir={folder}",
-        f"--socket={folder}/socket",
-        f"--pid-file={folder}/pid",
+        f"--datadir={directory}",
+        f"--tmpdir={directory}",
+        f"--socket={directory}/socket",
+        f"--pid-file={directory}/pid",
     ]
-    argv = hooks.as_user(user, "--pdeathsig=KILL", "/usr/sbin/mariadbd", "--no-defaults", *path_options, *SERVER)
-    copy = Database(COPY, user, f"[client]\nsocket={folder}/socket\ndefault-character-set=utf8mb4\nskip-ssl\n")
-    with (folder / "log").open("w+", errors="replace") as log:
-        for path in (folder / COPY, folder):
+    argv = hooks.as_user(
+        user, "--pdeathsig=KILL", "/usr/sbin/mariadbd", "--no-defaults", *path_options, *SERVER_OPTIONS
+    )
+    copy = Database(COPY, user, f"[client]\nsocket={directory}/socket\ndefault-character-set=utf8mb4\nskip-ssl\n")
+    with (directory / "log").open("w+", errors="replace") as log:
+        for path in (directory / COPY, directory):
             shutil.chown(path, user)
         server = subprocess.Popen([*argv, f"--user={user}"], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         try:
             deadline = time.monotonic() + START_SECONDS
-            while not _answers(copy):
+            while not _is_ready(copy):
                 if server.poll() is not None or time.monotonic() > deadline:
                     log.seek(0)
                     raise AgentError(f"the test database failed to start: {'; '.join(log.read().splitlines()[-3:])}")
@@ -185,10 +187,10 @@ def _server(folder: Path, user: str) -> Iterator[Database]:
         finally:
             server.kill()
             server.wait()
-            shutil.rmtree(folder, ignore_errors=True)
+            shutil.rmtree(directory, ignore_errors=True)
 
 
-def _answers(copy: Database) -> bool:
+def _is_ready(copy: Database) -> bool:
     try:
         copy.ask("DO 0")
     except AgentError:

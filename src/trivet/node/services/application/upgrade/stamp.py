@@ -13,41 +13,44 @@ from trivet.node.common.errors import AgentError
 from trivet.node.services.application import schema, sql
 from trivet.node.services.application.instance import Instance
 
-CODE = "trivet_setup"
+FLAG_CODE = "trivet_setup"
 
 
-def fits(found: Instance, database: sql.Database) -> bool:
-    return _read(database) == f"{_of(found)}\n"
+def matches(instance: Instance, database: sql.Database) -> bool:
+    return _read(database) == f"{_stamp_value(instance)}\n"
 
 
 @contextlib.contextmanager
-def renewed(found: Instance) -> Iterator[None]:
+def renew(instance: Instance) -> Iterator[None]:
     """Remove the stamp before a hook that runs ``setup:upgrade``, and write a new one if the hook succeeds.
 
     Raises:
         AgentError: The existing stamp cannot be removed. The hook has not run.
     """
-    _remove(found)
+    _remove(instance)
     yield
     # Without a stamp, the next deploy runs setup:upgrade and reports why.
     with contextlib.suppress(AgentError):
-        database = sql.database_in(sql.settings_of(found), found.user)
-        database.ask(f"INSERT INTO {database.table('flag')} (flag_code, flag_data) VALUES ('{CODE}', '{_of(found)}')")
+        database = sql.database_from_env_php(sql.read_env_php(instance), instance.user)
+        database.ask(
+            f"INSERT INTO {database.table('flag')} (flag_code, flag_data) VALUES ('{FLAG_CODE}', "
+            f"'{_stamp_value(instance)}')"
+        )
 
 
-def _of(found: Instance) -> str:
-    return f'"{schema.setup_checksum(found.code)}"'
+def _stamp_value(instance: Instance) -> str:
+    return f'"{schema.setup_checksum(instance.code)}"'
 
 
 def _read(database: sql.Database) -> str:
-    return database.ask(f"SELECT flag_data FROM {database.table('flag')} WHERE flag_code = '{CODE}'")
+    return database.ask(f"SELECT flag_data FROM {database.table('flag')} WHERE flag_code = '{FLAG_CODE}'")
 
 
-def _remove(found: Instance) -> None:
+def _remove(instance: Instance) -> None:
     try:
-        database = sql.database_in(sql.settings_of(found), found.user)
+        database = sql.database_from_env_php(sql.read_env_php(instance), instance.user)
         _read(database)
     except AgentError:
         # Magento is not installed yet, or env.php belongs to another environment until the hook has run.
         return
-    database.ask(f"DELETE FROM {database.table('flag')} WHERE flag_code = '{CODE}'")
+    database.ask(f"DELETE FROM {database.table('flag')} WHERE flag_code = '{FLAG_CODE}'")

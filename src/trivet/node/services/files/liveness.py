@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Cheap liveness checks for GlusterFS on this node."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping
+from pathlib import Path
+
+from trivet.node.common.repair import LivenessCheck
+from trivet.node.health.config import NodeConfig
+from trivet.node.health.external import Deadline
+from trivet.node.services.files.collect import RUN_DIRECTORY, brick_pids, disconnected_bricks, is_process_alive
+from trivet.node.specs.files import BRICK, MOUNT, VOLUME
+
+GLUSTERD_PID = Path("/run/glusterd.pid")
+"""glusterd's cgroup cannot show whether it is running, because the bricks are in it too."""
+HEAL_INDEX = ".glusterfs/indices/xattrop"
+"""A brick's index of the files that are out of date on another brick or in split-brain."""
+_INDEX_BASE = "xattrop-"
+"""The base file that all index entries are hard links to."""
+
+
+def liveness_checks(config: NodeConfig, _deadline: Deadline) -> Mapping[str, LivenessCheck]:
+    """Return the checks for the processes, the mount, the brick connections and pending heals."""
+    return {
+        "GlusterFS liveness check": lambda: missing_components(config),
+        "brick liveness check": lambda: brick_problems(config),
+    }
+
+
+def missing_components(config: NodeConfig) -> tuple[str, ...]:
+    """List the GlusterFS processes that are not running, and the mount if it is missing."""
+    mount = config.terms[MOUNT]
+    present = {
+        "glusterd": is_process_alive((GLUSTERD_PID,), b"glusterd"),
+        "brick": is_process_alive(brick_pids(config.terms[VOLUME]), b"glusterfsd"),
+        "self-heal": len(config.members) == 1 or is_process_alive(RUN_DIRECTORY.glob("**/*shd.pid"), b"glusterfs"),
+        "mount": mount.is_mount() and os.statvfs(mount).f_blocks > 0,
+    }
+    return tuple(name for name, is_present in present.items() if not is_present)
+
+
+def brick_problems(config: NodeConfig) -> tuple[str, ...]:
+    """List the bricks that the mount is disconnected from, plus ``heal`` if the local brick has pending heals."""
+    disconnected = disconnected_bricks(config.terms[MOUNT], config.terms[VOLUME])
+    return (*disconnected, *(("heal",) if has_pending_heals(config.terms[BRICK] / HEAL_INDEX) else ()))
+
+
+def has_pending_heals(index: Path) -> bool:
+    """Return whether the heal index has entries. False on a node without a brick."""
+    try:
+        return any(not path.name.startswith(_INDEX_BASE) for path in index.iterdir())
+    except FileNotFoundError:
+        return False
