@@ -19,10 +19,14 @@ from trivet.paths import labs_directory
 LAB = os.environ.get("TRIVET_THIRD_PARTIES_LAB", "third-parties")
 NODE, GRID = f"{LAB}-1", f"{LAB}-grid"
 ALERTS = "/var/lib/trivet/alerts.jsonl"
+written: list[dict[str, Any]] = []
 
 
 def settle(variables: dict[str, Any]) -> None:
-    """Have these in a vault file of the inventory."""
+    """Put these into a vault file. Encrypting the same values again would make a converge copy the file again."""
+    if written[-1:] == [variables]:
+        return
+    written.append(variables)
     receivers = [{"kind": "command", "command": ["sh", "-c", f"(cat; echo) >>{ALERTS}"]}]
     path = labs_directory() / LAB / "inventory/group_vars/all/third-parties.yml"
     write_vault(path, {"agent_alert_receivers": receivers, **variables})
