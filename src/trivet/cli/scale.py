@@ -113,7 +113,7 @@ def _run(
     # Fail before the probe places orders.
     raise_if_refused(scale_plan)
     if not yes:
-        typer.confirm("Proceed?", abort=True)
+        typer.confirm(probe.with_order_warning(environment, "Proceed?"), abort=True)
     with stop_on_signals(output, after_step=True) as stop:
         run_with_probe(
             environment,
