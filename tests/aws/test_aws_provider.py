@@ -205,7 +205,7 @@ def test_a_web_node_is_made_once_and_removed_once(cloud: Cloud) -> None:
     assert [one["InstanceId"] for one in cloud.instances(name)] == [made["InstanceId"]]
     assert cloud.instance(name) == ("running", "c6i.large")
     assert cloud.waited == [(name, address)] * 2
-    with pytest.raises(TrivetError, match="is there already: i-"):
+    with pytest.raises(TrivetError, match="already exists: i-"):
         provider.create(name, "12")
     node = new_node(cloud.environment, name, address)
     provider.delete(node)
@@ -278,7 +278,7 @@ LENT = [{"association": {"public_ip": "203.0.113.7", "ip_owner_id": "amazon"}}]
         ({"root_device_type": "instance-store"}, "its root disk is an instance store"),
         ({"instance_lifecycle": "spot"}, "it is a spot instance"),
         ({"instance_type": "t4g.large"}, "its type t4g.large is not in trivet_aws_instance_types"),
-        ({"network_interfaces": LENT}, "SSH goes to 203.0.113.7, which is no Elastic IP"),
+        ({"network_interfaces": LENT}, "SSH connects to 203.0.113.7, which is not an Elastic IP"),
     ],
 )
 def test_what_would_not_come_back_is_unfit(change: dict[str, Any], reason: str | None) -> None:
@@ -305,8 +305,8 @@ def shop(variables: dict[str, Any]) -> Environment:
     [
         ({}, "trivet_aws_region is not set"),
         ({"trivet_aws_region": "{{ region }}"}, "trivet_aws_region is a template"),
-        ({"trivet_aws_region": 1}, "trivet_aws_region is 1; it takes text"),
-        ({"trivet_aws_region": REGION, "trivet_aws_instance_types": "c6i.large"}, "it takes a map"),
+        ({"trivet_aws_region": 1}, "trivet_aws_region is 1; it must be a string"),
+        ({"trivet_aws_region": REGION, "trivet_aws_instance_types": "c6i.large"}, "it must be a map"),
         ({"trivet_aws_region": REGION, "trivet_aws_instance_types": {"7": "c6i.large"}}, "has size '7'"),
         ({"trivet_aws_region": REGION, "trivet_aws_security_groups": "sg-1"}, "a list of security group ids"),
     ],
@@ -320,7 +320,7 @@ def test_bad_settings_are_refused_before_anything_is_asked(variables: dict[str, 
 def test_an_instance_that_could_not_be_made_is_refused_before(cloud: Cloud) -> None:
     provider = cloud.provider()
     provider.check_create("web-1", "6")
-    with pytest.raises(InputError, match="but EC2 gives a new instance another one"):
+    with pytest.raises(InputError, match="but EC2 chooses the address of a new instance"):
         provider.check_create("node-1", "6", "10.0.0.1")
     del cloud.environment.variables["trivet_aws_image"]  # type: ignore[attr-defined]
     with pytest.raises(InputError, match="trivet_aws_image is not set"):

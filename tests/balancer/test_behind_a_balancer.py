@@ -77,7 +77,7 @@ def test_no_node_has_keepalived_and_only_the_balancer_reaches_its_ports(lab: Env
 def test_a_second_converge_changes_nothing_and_another_mode_is_refused(lab: Environment) -> None:
     assert converge(lab).changed == 0
     nodes = tuple(replace(node, variables={**node.variables, MODE.name: "arp"}) for node in lab.nodes)
-    with pytest.raises(InputError, match="was set up with 'balancer'; nothing was touched"):
+    with pytest.raises(InputError, match="was set up with 'balancer'; nothing was changed"):
         converge(replace(lab, nodes=nodes))
 
 
@@ -123,7 +123,7 @@ def test_a_dead_node_costs_customers_no_longer_than_is_promised(lab: Environment
 @pytest.mark.piece(number=3)
 def test_a_node_is_replaced_while_customers_go_on(lab: Environment) -> None:
     def work() -> None:
-        trivet("replace", lab.label, "--node", lab.nodes[2].name, "--yes", timeout=2400)
+        trivet("node", "replace", lab.label, "--node", lab.nodes[2].name, "--yes", timeout=2400)
         assert used(lab) == 3
 
     report = under_load(lab, work)
@@ -133,11 +133,11 @@ def test_a_node_is_replaced_while_customers_go_on(lab: Environment) -> None:
 @pytest.mark.piece(number=3)
 def test_a_web_node_comes_and_goes_and_finds_the_shop_by_the_balancer(lab: Environment) -> None:
     def work() -> None:
-        trivet("scale-out", lab.label, "--web", "1", "--yes", timeout=1800)
+        trivet("web", "scale-out", lab.label, "--web", "1", "--yes", timeout=1800)
         (web,) = load_environment(lab.label).web_nodes
         asked = on(web.name, f"curl -sS -o /dev/null -w '%{{http_code}} %{{remote_ip}}' https://{lab.domain}/ -k")
         assert asked == f"200 {lab.public_addresses[0]}"
-        trivet("scale-in", lab.label, "--web", "1", "--yes")
+        trivet("web", "scale-in", lab.label, "--web", "1", "--yes")
 
     report = under_load(lab, work)
     assert report.total.failures == 0, report.failures

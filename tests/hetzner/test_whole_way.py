@@ -74,7 +74,7 @@ def test_ctrl_c_leaves_an_inventory_that_knows_what_is_made(operator: Operator) 
     operator.api.after_call = interrupt
     said = operator.ended(process, 130)
     operator.api.after_call = lambda call: None
-    assert said.index('"monthly"') < said.index("making the") and "trivet destroy shop ends the bill" in said
+    assert said.index('"monthly"') < said.index("creating the") and "end billing: trivet destroy shop" in said
     assert operator.api.project.names() == {"networks": ["shop"], "load_balancers": ["shop"]}
     settings = operator.home / "shop" / "group_vars" / "all" / "environment.yml"
     settings.write_text(re.sub("trivet_hetzner_server_types: .*", FOR_A_SMALL_MACHINE, settings.read_text()))
@@ -132,12 +132,12 @@ def test_a_machine_is_replaced_under_load_while_its_volume_sticks(operator: Oper
     project.failing.add("detach_volume")
     # Every one of its detachments must be seen to fail.
     faults, operator.api.faults = operator.api.faults, []
-    halted = operator.run(f"replace shop --node shop-2 --yes {PROBE}", 2)
-    assert "the volume shop-2 does not come loose" in str(halted)
+    halted = operator.run(f"node replace shop --node shop-2 --yes {PROBE}", 2)
+    assert "cannot detach the volume shop-2" in str(halted)
     assert_nobody_failed("replace, until it halts", halted)
     project.failing.clear()
     operator.api.faults = faults
-    assert_nobody_failed("replace, resumed", operator.run(f"rotation resume shop {PROBE}"))
+    assert_nobody_failed("replace, resumed", operator.run(f"rollout resume shop {PROBE}"))
     project.sticking = False
     new = project.get("servers", "shop-2")
     assert new["id"] != old["id"] and new["public_net"]["ipv4"] == old["public_net"]["ipv4"]
@@ -151,9 +151,9 @@ def test_a_machine_is_replaced_under_load_while_its_volume_sticks(operator: Oper
 def test_a_web_node_comes_and_goes(operator: Operator) -> None:
     await_health(operator)
     before = operator.api.project.names()
-    assert_nobody_failed("scale-out", operator.run(f"scale-out shop --web 1 --size 6 --yes {PROBE}"))
+    assert_nobody_failed("scale-out", operator.run(f"web scale-out shop --web 1 --size 6 --yes {PROBE}"))
     assert len(operator.api.project.names()["servers"]) == 4
-    operator.run("scale-in shop --web 1 --yes")
+    operator.run("web scale-in shop --web 1 --yes")
     assert operator.api.project.names() == before
 
 

@@ -109,14 +109,14 @@ class ShopLab:
         return LabState.load(self.name)
 
     def is_live(self) -> bool:
-        result = trivet("releases", self.name, "--json", succeeds=None)
+        result = trivet("release", "list", self.name, "--json", succeeds=None)
         return result.code == 0 and any(node["current"] for node in json.loads(result.stdout)["nodes"].values())
 
     def deploy(self, *, succeeds: bool = True) -> Result:
         return trivet("deploy", self.name, self.project, "--yes", "--json", succeeds=succeeds)
 
     def change(self, command: str, *options: str) -> Result:
-        return trivet(command, self.name, *options, "--yes", "--json")
+        return trivet(*command.split(), self.name, *options, "--yes", "--json")
 
     def run(self, *command: str) -> str:
         """Run a command in the application."""
@@ -143,7 +143,7 @@ class ShopLab:
         """Create a backup once no scheduled one is running, and return its id."""
         deadline = time.monotonic() + 600
         while (result := trivet("backup", "create", self.name, "--json", succeeds=None)).code:
-            assert "makes a backup just now" in result.text and time.monotonic() < deadline, result.text
+            assert "a backup is already running" in result.text and time.monotonic() < deadline, result.text
             time.sleep(5)
         return str(json.loads(result.stdout.splitlines()[-1])["id"])
 

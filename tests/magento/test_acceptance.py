@@ -289,7 +289,7 @@ def test_an_upscale_fails_no_request_and_loses_no_order(lab: ShopLab) -> None:
     wait_for(lambda: trivet("status", lab.name, succeeds=None).code == 0, 300, "a healthy cluster")
     if load_environment(lab.name).size != "6":
         lab.change("upscale", "--size", "6")
-    options = ("--size", "12", "--probe", "3", "--contract", "magento", "--yes", "--json")
+    options = ("--size", "12", "--probe", "3", "--workload", "magento", "--yes", "--json")
     result = trivet("upscale", lab.name, *options, succeeds=None)
     assert '"probe report"' in result.stdout, result.stderr
     report = result.event("probe report")

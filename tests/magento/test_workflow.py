@@ -90,7 +90,7 @@ def test_a_rollback_returns_to_the_previous_php(lab: ShopLab) -> None:
 def test_a_replaced_node_gets_the_php_and_extensions_of_the_release(lab: ShopLab) -> None:
     node = lab.state.nodes[0].name
     incus("stop", "--force", node)
-    lab.change("replace", "--node", node)
+    lab.change("node replace", "--node", node)
     assert_every_node_runs(lab, "8.2")
 
 

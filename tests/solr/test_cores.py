@@ -74,7 +74,7 @@ def test_a_changed_configuration_keeps_the_index(server: Server) -> None:
 def test_a_refused_configuration_leaves_the_core_as_it_was(server: Server, schema: str) -> None:
     server.configure("kept")
     server.add("kept", id="1")
-    with pytest.raises(cores.SolrError, match=r"KEY: Solr refuses the core kept: .*nonesuch"):
+    with pytest.raises(cores.SolrError, match=r"KEY: Solr rejected the core kept: .*nonesuch"):
         server.configure("kept", '<field name="name" type="nonesuch"/>', schema)
     assert server.count("kept") == 1 and cores.status(server.url)[1] == {}
     assert server.configure("kept") == []
@@ -88,7 +88,7 @@ def test_a_change_that_was_broken_off_is_mended_by_the_old_configuration(server:
 
 
 def test_a_refused_new_core_leaves_nothing_that_fails(server: Server) -> None:
-    with pytest.raises(cores.SolrError, match="refuses the core new"):
+    with pytest.raises(cores.SolrError, match="rejected the core new"):
         server.configure("new", "<broken")
     assert cores.status(server.url)[1] == {} and not (server.home / "new/core.properties").exists()
     assert server.configure("new") == ["new"]

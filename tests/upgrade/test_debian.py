@@ -47,11 +47,11 @@ def test_a_killed_upgrade_is_resumed_and_no_request_fails(lab: LabState) -> None
     assert {version(name) for name in names} == {"12"}
 
     def work() -> None:
-        run = Run("upgrade", lab.name, "--release", "trixie", "--yes")
+        run = Run("node", "upgrade", lab.name, "--release", "trixie", "--yes")
         run.until("step begins", step="upgrade", seconds=NODE_SECONDS)
         time.sleep(KILLED_AFTER_SECONDS)
         run.kill()
-        run = Run("rotation", "resume", lab.name)
+        run = Run("rollout", "resume", lab.name)
         assert run.ended(len(names) * NODE_SECONDS) == 0, run.error
 
     report, _ = measured(environment.description, RATE, lambda _listener: work())

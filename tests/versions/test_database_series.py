@@ -115,10 +115,10 @@ def test_a_source_that_another_key_signed_changes_nothing(lab: LabState, tmp_pat
     assert "cannot be used for Debian trixie" in refusal(lab, settings, "converge", lab.name)
 
 
-@pytest.mark.parametrize("command", [("converge",), ("patch", "--yes")])
-def test_removing_the_series_does_not_upgrade_the_database(lab: LabState, command: tuple[str, ...]) -> None:
+@pytest.mark.parametrize("command", ["converge", "node patch --yes"])
+def test_removing_the_series_does_not_upgrade_the_database(lab: LabState, command: str) -> None:
     settings = {"php_source": settings_of(lab)["php_source"]}
-    error = refusal(lab, settings, command[0], lab.name, *command[1:])
+    error = refusal(lab, settings, *command.split(), lab.name)
     assert "database_series" in error and SERIES in error
 
 
