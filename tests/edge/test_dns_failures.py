@@ -159,7 +159,7 @@ class TestProvider:
     def test_a_server_that_hangs_is_told_of_and_tried_again(self, nodes: list[Node]) -> None:
         nodes[2].send("named", signal.SIGSTOP)
         names.address(nodes[1], "delete", FURTHER)
-        until(lambda: "did not end" in nodes[0].agent("dns", "status")["failure"])
+        until(lambda: "timed out after" in nodes[0].agent("dns", "status")["failure"])
         names.address(nodes[1], "delete", GATEWAYS[1])
         nodes[2].send("named", signal.SIGCONT)
         seconds_until(at_provider, {FIRST, GATEWAYS[2]})

@@ -124,7 +124,7 @@ def test_no_guest_sees_the_price_that_graphql_told_a_session(shop: Magento) -> N
 def test_a_profile_has_the_route_and_the_functions_of_magento(shop: Magento) -> None:
     if not shop.environment.variables.get("metrics_enabled"):
         pytest.skip("the lab has no metrics")
-    said = trivet("profile", LAB, shop.path, "--json").stdout
+    said = trivet("debug", "profile", LAB, shop.path, "--json").stdout
     assert "catalog_product_view" in said and any("Magento\\" in one for one in json.loads(said)["profile"]["stacks"])
 
 
@@ -203,7 +203,7 @@ def test_the_commands_tell_and_purge(shop: Magento) -> None:
         return trivet("cache", verb, LAB, *words).stdout
 
     assert shop.tag in json.loads(said("why", shop.path, "--json"))["tags"]
-    assert "not kept: cache_uncached_paths has /checkout/" in said("why", "/checkout/cart/")
+    assert "not cached: cache_uncached_paths has /checkout/" in said("why", "/checkout/cart/")
     shop.keep()
     assert all(json.loads(said("purge", shop.path, "--json"))["purged"].values())
     assert shop.get(shop.path).found == "MISS"
@@ -260,7 +260,7 @@ def test_a_lost_node_costs_seconds_and_comes_back_with_no_old_page(shop: Magento
     shop.save_and_read()
 
 
-@pytest.mark.parametrize("change", ["redeploy", "rollback", "restart --all"])
+@pytest.mark.parametrize("change", ["redeploy", "rollback", "node restart --all"])
 def test_a_change_fails_no_request(shop: Magento, change: str) -> None:
     """By the change's own probe: that of a deploy waits for as long as the hook may hold a request."""
     shop.keep()

@@ -106,7 +106,7 @@ def main() -> None:
     for _ in range(RETURNS):
         end_a_consumer("own-policy", handles_one=False)
     said["own_policy"] = len(left("own-policy"))
-    if "queue of dead letters" in said["changed"]:
+    if "dead letter queue" in said["changed"]:
         set_policy("soon", f'{{<<"delivery-limit">>, 2}}, {{<<"dead-letter-exchange">>, <<"{NAME}">>}}')
         publish("soon", MESSAGES)
         for _ in range(4):

@@ -82,7 +82,7 @@ def read(folder: Path) -> Project:
 def around(production: Environment, base: str) -> str:
     """What the role writes for the servers of sites."""
     text = production.written("nginx")["/etc/nginx/nginx.conf"].content
-    kept = text[text.index("proxy_cache_path") : text.index("    # The server of the release")]
+    kept = text[text.index("proxy_cache_path") : text.index("    # The servers of the active release")]
     logged = text[text.index("log_format") : text.index("access_log")]
     trusted = "set_real_ip_from 127.0.0.1; real_ip_header X-Forwarded-For; real_ip_recursive on;"
     return "\n".join([trusted, logged, kept.replace("/var/cache/nginx", f"{base}/cache")])

@@ -295,9 +295,9 @@ def test_bad_settings_are_named(production: Environment, role: str, given: dict[
     ("edge", "words"),
     [
         ({"edge_names": "Far.edge.shop.example"}, ""),
-        ({"edge_names": ["far.other.example"]}, "edge_names takes"),
-        ({"edge_names": ["../edge.shop.example"]}, "edge_names takes"),
-        ({"edge_names": ["edge.shop.example"]}, "edge_names takes"),
+        ({"edge_names": ["far.other.example"]}, "edge_names must be"),
+        ({"edge_names": ["../edge.shop.example"]}, "edge_names must be"),
+        ({"edge_names": ["edge.shop.example"]}, "edge_names must be"),
         ({"edge_names": ["far.edge.shop.example"], "ansible_host": "far.example"}, "set edge_address"),
     ],
 )

@@ -13,4 +13,4 @@ def test_the_new_name_is_the_first_problem(production: Environment) -> None:
     node = production.nodes[0]
     others = production.value("base", node, "__base_problems")
     told = production.value("base", node, "__base_problems", glusterfs_volume="media")
-    assert told == ["glusterfs_volume is called `files_volume` now", *others]
+    assert told == ["glusterfs_volume was renamed to `files_volume`", *others]

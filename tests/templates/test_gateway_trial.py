@@ -79,7 +79,9 @@ def nodes(*, routed: bool = False) -> Iterator[Network]:
 
 def test_on_a_switch_the_address_moves_and_is_gone_afterwards() -> None:
     with nodes() as made:
-        assert made.fit() == GatewayRecommendation("arp", f"{ADDRESS} on node-2 answered node-3 and this machine")
+        assert made.fit() == GatewayRecommendation(
+            "arp", f"{ADDRESS} on node-2 is reachable from node-3 and this machine"
+        )
         assert made.having() == []
 
 
@@ -89,7 +91,7 @@ def test_behind_a_router_it_does_not_and_the_balancer_is_named() -> None:
         assert made.having() == []
     (problem,) = fit.problems
     assert fit.mode == "balancer" and problem.stops
-    assert f"{ADDRESS} on node-2 did not answer node-3 and this machine" in problem.reason
+    assert f"{ADDRESS} on node-2 is unreachable from node-3 and this machine" in problem.reason
     assert "trivet_gateway_mode: balancer in inventories/test" in problem.next_command
 
 
@@ -112,7 +114,7 @@ def test_where_a_converge_has_been_no_address_is_lent() -> None:
     with nodes(routed=True) as made:
         made.send = None  # type: ignore[assignment,method-assign]
         fit = made.fit(is_set_up=True)
-    assert fit.mode is None and "does not answer this machine" in fit.reason
+    assert fit.mode is None and "is unreachable from this machine" in fit.reason
 
 
 @pytest.mark.parametrize("number", [signal.SIGHUP, signal.SIGKILL])

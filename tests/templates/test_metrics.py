@@ -89,7 +89,9 @@ def reader(node: Node, monkeypatch: pytest.MonkeyPatch) -> Reader:
     environment = SimpleNamespace(
         terms=SettingValues({"metrics_enabled": True}), label="shop", nodes=[node], proxies=[node]
     )
-    return Reader(SimpleNamespace(environment=environment, agent=agent, at_once=lambda ask, all: list(map(ask, all))))
+    return Reader(
+        SimpleNamespace(environment=environment, agent=agent, in_parallel=lambda call, nodes: list(map(call, nodes)))
+    )
 
 
 @pytest.fixture(scope="module")
@@ -173,7 +175,7 @@ def test_a_kept_request_becomes_a_span_once_a_collector_is_there(node: Node, vis
             self.send_response_only(200)
             self.end_headers()
 
-    assert "spans are dropped" in json.loads((node.root / "run/trivet-metrics/state.json").read_text())["export_error"]
+    assert "dropping spans" in json.loads((node.root / "run/trivet-metrics/state.json").read_text())["export_error"]
     with HTTPServer((CLIENT, 4318), Collector) as collector:
         collector.timeout, request = 60, node.get("/nap").headers["X-Request-Id"]
         collector.handle_request()
@@ -194,7 +196,7 @@ for data in (b"", b"[]", b"[" * 100000, b'{"seconds": NaN}', bytes(range(256))):
 def test_the_store_takes_a_password_and_says_what_is_wrong_with_a_query(node: Node, reader: Reader) -> None:
     for path in ("/api/v1/query?query=1", "/federate?match[]=trivet_cpus"):
         assert ask(HTTPConnection(node.address, PORT.default), "GET", path, {}).status == 401
-    with pytest.raises(RemoteError, match=r"answers 4\d\d: .*(cannot|unexpected|unparsed)"):
+    with pytest.raises(RemoteError, match=r"returned 4\d\d: .*(cannot|unexpected|unparsed)"):
         reader.values({"query": "sum("})
 
 
@@ -242,14 +244,14 @@ def test_each_rule_matches_its_trouble_and_nothing_else(node: Node) -> None:
 
     busy = {"workers": lambda _: 8, "requests_in_flight": lambda _: 12}
     assert case(20, **requests(0.05), workers=lambda _: 8, requests_in_flight=lambda _: 7) == {}
-    assert case(21, **requests(0.5)) == {"errors": "4.8% of the requests fail"}
-    assert case(22, **busy) == {"workers": "all PHP workers are busy: there are 1.5 requests for each"}
+    assert case(21, **requests(0.5)) == {"errors": "4.8% of requests are failing"}
+    assert case(22, **busy) == {"workers": "all PHP workers are busy: 1.5 requests per worker"}
     assert matching_rules(store, ["workers"], today - 22 * DAY + 900) == {}
     assert case(23, **busy, change=lambda at: int(at < 850)) is None
     assert case(47, **answers_in("1.0")) == case(57, **answers_in("2.5")) == {}
     assert list(case(40, **answers_in("2.5"))) == ["slow"] and case(50, **answers_in("2.5")) == {}
     assert case(60, 7 * 3600, **disk(0.3)) == {
-        "disk": "/var of past has 30% free, and is full within three days at this rate"
+        "disk": "/var on past has 30% free and will be full within three days at this rate"
     }
     assert case(63, 7 * 3600, **disk(0.8)) == case(66, 3600, **disk(0.3)) == {}
     rules = export.prometheus_rules("shop")["groups"][0]["rules"]

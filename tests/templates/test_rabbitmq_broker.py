@@ -58,5 +58,5 @@ def test_rabbitmq_4_keeps_messages_whose_consumers_end_again_and_again(
 def test_rabbitmq_3_is_told_nothing_of_a_limit_that_it_does_not_have(daemons: Daemons, production: Environment) -> None:
     found = said(daemons, production)
     assert (found["orders"], found["own_policy"], found["large"]) == (100, 100, 1)
-    assert "limit of returns" not in found["changed"]
+    assert "delivery limit" not in found["changed"]
     assert found["changed_again"] == []

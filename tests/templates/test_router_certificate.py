@@ -29,8 +29,8 @@ OF_ROUTER = {
 }
 LOOK = """import dataclasses, json, sys
 sys.path.insert(0, "/source")
-from trivet.branches.certificate import renew_certificate as look_after
-print(json.dumps(dataclasses.asdict(look_after(retry="--retry" in sys.argv))))"""
+from trivet.branches.certificate import renew_certificate
+print(json.dumps(dataclasses.asdict(renew_certificate(retry="--retry" in sys.argv))))"""
 
 
 @pytest.fixture(scope="module")

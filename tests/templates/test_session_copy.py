@@ -36,7 +36,7 @@ def test_sessions_are_copied_with_their_lifetime(node: Node) -> None:
         assert (old.ask("DBSIZE"), new.ask("DBSIZE"), new.ask("HGET", "sess_7", "data")) == (1001, 1000, "cart 7")
         assert 3000 < int(str(new.ask("TTL", "sess_7"))) <= 3600
         new.ask("CONFIG", "SET", "maxmemory", "1")
-        with pytest.raises(AgentError, match="raise redis_session_maxmemory_mib"):
+        with pytest.raises(AgentError, match="increase redis_session_maxmemory_mib"):
             copy(source, target, removes_others=False)
 
 

@@ -598,16 +598,16 @@ def test_another_application_leaves_nothing_of_the_demo_behind(production: Envir
 @pytest.mark.parametrize(
     ("changes", "words"),
     [
-        ({"user": None}, "lacks user"),
-        ({"name": "My Shop"}, "simple name"),
-        ({"uid": 0}, "a number above 0"),
-        ({"health_page": "up.php"}, "no absolute path: up.php"),
-        ({"locations": [{"path": "/a/", "fallback": "x; }"}]}, "no absolute path: x; }"),
+        ({"user": None}, "is missing user"),
+        ({"name": "My Shop"}, "simple lowercase names"),
+        ({"uid": 0}, "positive integers"),
+        ({"health_page": "up.php"}, "not valid absolute paths: up.php"),
+        ({"locations": [{"path": "/a/", "fallback": "x; }"}]}, "not valid absolute paths: x; }"),
         ({"entry_points": ["app", "../x"]}, "without .php"),
-        ({"front_controller": "index"}, "none of the entry_points"),
+        ({"front_controller": "index"}, "must be one of the entry_points"),
         ({"mounts": ["../etc"]}, "relative to the shared volume"),
         ({"mounts": ["/etc"]}, "relative to the shared volume"),
-        ({"secrets": ["blog_key"]}, "what trivet_application.secrets names: blog_key"),
+        ({"secrets": ["blog_key"]}, "listed in trivet_application.secrets: blog_key"),
     ],
 )
 def test_an_application_that_does_not_fit_is_refused(
