@@ -160,4 +160,39 @@ releases:
         files, such as ``auth.json``. Logs showed passwords in URLs. Check earlier releases
         and logs.
       - haproxy - cross-site requests get no compressed pages (BREACH).
+    plugins:
+      filter:
+      - description: Normalize domains to ASCII host names
+        name: host_names
+        namespace: null
+      - description: Derive a node's WireGuard keys
+        name: mesh_keys
+        namespace: null
+      inventory:
+      - description: Variables that every Trivet environment shares
+        name: shared
+        namespace: null
+      lookup:
+      - description: Ports, paths and names of the services
+        name: contract
+        namespace: null
+      - description: Find variables that are set only under a deprecated name
+        name: former_names
+        namespace: null
+      - description: Export an environment's inventory for the grid machine
+        name: grid_inventory
+        namespace: null
+      - description: Validate and normalize C(trivet_projects)
+        name: grid_projects
+        namespace: null
+      - description: Read the unmodified files of this run's inventory
+        name: inventory_files
+        namespace: null
+      - description: Build a tar file with wheels of Trivet and its dependencies
+        name: wheelhouse
+        namespace: null
+      vars:
+      - description: Translate deprecated inventory variables
+        name: former_names
+        namespace: null
     release_date: '2026-12-25'
