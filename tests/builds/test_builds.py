@@ -107,7 +107,7 @@ def test_the_log_has_the_platforms_words_in_their_order(tmp_path: Path, site: Si
         "    W: warned",
         "  Executing pre-flight checks...",
         "    W: The mount '/var' has a path that overlaps with a non-empty folder.",
-        "    W: What the repository or the build hook put there will not be seen at runtime.",
+        "    W: Files that the repository or the build hook put there will be hidden at runtime.",
         "  Compressing application.",
         "  Beaming package to its final destination.",
     ]
@@ -156,12 +156,12 @@ def test_the_flavor_composer_installs_and_the_list_of_parts_tells(tmp_path: Path
     ("hook", "said"),
     [
         ("echo before; exit 3", "The build hook failed with status code 3. Aborted build."),
-        ("cp /usr/bin/id tool; chmod u+s tool", "/app/tool would run with the rights of its owner"),
+        ("cp /usr/bin/id tool; chmod u+s tool", "/app/tool has the setuid or setgid bit"),
         ("ln -s /etc/passwd here", "/app/here is a link to /etc/passwd, which is not part of the release"),
-        ("ln -s ../../etc here", "/app/here is a link to ../../etc, which leads out of the application"),
-        ("mkfifo pipe", "/app/pipe is neither a file nor a folder nor a link"),
-        ("truncate -s 1G big", "/app/big has 1073741824 bytes; a file of a release may have 1073741823"),
-        ("printf %s \"$KEY\" >config.php", "/app/config.php has the value of a secret"),
+        ("ln -s ../../etc here", "/app/here is a link to ../../etc, which is outside the application"),
+        ("mkfifo pipe", "/app/pipe is not allowed in a release: it is not a file, directory or symlink"),
+        ("truncate -s 1G big", "/app/big is 1073741824 bytes; the limit for one file is 1073741823"),
+        ("printf %s \"$KEY\" >config.php", "/app/config.php contains the value of a secret"),
     ],
 )  # fmt: skip
 def test_a_broken_build_is_told_and_changes_nothing(tmp_path: Path, site: Site, hook: str, said: str) -> None:
@@ -187,7 +187,7 @@ def test_a_secret_is_there_and_told_nowhere(tmp_path: Path, site: Site) -> None:
 
 def test_a_hook_that_does_not_end_is_ended(tmp_path: Path, site: Site) -> None:
     project = write_project(tmp_path / "project", more="hooks: {build: 'echo begun; sleep 1000'}\n")
-    with pytest.raises(BuildError, match="did not end within 2 s"):
+    with pytest.raises(BuildError, match="timed out after 2 s"):
         site.build(project, replace(site.settings, hook_seconds=2))
 
 
@@ -211,8 +211,8 @@ def test_without_network_there_is_none(tmp_path: Path, site: Site) -> None:
 @pytest.mark.parametrize(
     ("auth", "said"),
     [
-        ("", "wants credentials (401), and neither auth.json nor COMPOSER_AUTH has any for 198.18.77.2:8080"),
-        ("wrong-key", "refused the credentials that COMPOSER_AUTH has for 198.18.77.2:8080 (401)"),
+        ("", "requires credentials (401), but neither auth.json nor COMPOSER_AUTH has any for 198.18.77.2:8080"),
+        ("wrong-key", "rejected the credentials for 198.18.77.2:8080 from COMPOSER_AUTH (401)"),
     ],
 )
 def test_a_repository_that_refuses_is_named_before_the_build(
@@ -260,7 +260,7 @@ def test_of_two_builds_of_a_tree_the_second_waits_and_takes_the_first(tmp_path: 
     for thread in threads:
         thread.join(60)
     assert len(made) == 2 and made[0].sha256 == made[1].sha256
-    assert other.told[0] == "Waiting for another build of application 'shop' to end."
+    assert other.told[0] == "Waiting for another build of application 'shop' to finish."
     assert other.told[-1] == "  Reusing existing build for this tree ID"
 
 
@@ -310,8 +310,8 @@ def test_a_tool_that_is_not_to_be_had_is_named(tmp_path: Path, site: Site) -> No
     text = COMPOSER_PROJECT.replace("^2.2", "^1.10")
     with pytest.raises(BuildError) as error:
         site.build(write_project(tmp_path / "project", text))
-    said = "dependencies.php: the installation of composer/composer:^1.10 failed with status code"
-    assert said in error.value.message and "the build has no network" in error.value.message
+    said = "dependencies.php: installing composer/composer:^1.10 failed with status code"
+    assert said in error.value.message and "the build setting `network` is off" in error.value.message
 
 
 def test_a_changed_template_goes_into_the_last_build(tmp_path: Path, site: Site) -> None:

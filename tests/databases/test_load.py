@@ -145,16 +145,16 @@ def test_a_dump_that_names_the_live_database_replaces_it(shop: Shop, statement: 
         ("EXECUTE IMMEDIATE 'DELETE FROM item';", "the table item has 0 of the dump's 2 rows"),
         ("EXECUTE IMMEDIATE 'DROP TABLE item';", "the table item is missing"),
         ("SET autocommit = 0; INSERT INTO item VALUES (4, 4);", "the table item has 2 of the dump's 3 rows"),
-        ("SET default_storage_engine = MyISAM; CREATE TABLE t (id INT);", "the table t has the engine MyISAM"),
+        ("SET default_storage_engine = MyISAM; CREATE TABLE t (id INT);", "the table t uses the engine MyISAM"),
         ("CREATE TRIGGER t AFTER INSERT ON item FOR EACH ROW INSERT INTO gone VALUES (1);", "line 3 writes to .* gone"),
         ("CREATE TABLE t (id INT); CREATE VIEW v AS SELECT id FROM t; DROP TABLE t;", "the view v refers to"),
         ("\n\nINSERT INTO item VALUES (1, 1);", "at line 5: Duplicate entry"),
         ("GRANT ALL ON *.* TO app@localhost;", "at line 3: Access denied"),
         ("\\! touch executed\n;", "at line 3"),
         ("LOAD DATA LOCAL INFILE '/etc/hostname' INTO TABLE item;", "at line 3"),
-        ("USE a; USE b;", "line 3: it has several databases"),
+        ("USE a; USE b;", "line 3: the dump has several databases"),
         ("INSERT INTO item VALUES (4, 4)", "inside the statement that starts in line 3"),
-        ("mysqldump: Error 2013: Lost connection to server during query\n", "line 3: the dump program has failed"),
+        ("mysqldump: Error 2013: Lost connection to server during query\n", "line 3: the dump program failed"),
     ],
 )
 def test_a_faulty_dump_changes_nothing(shop: Shop, statement: str, message: str, replace: bool) -> None:
@@ -242,7 +242,7 @@ def test_a_table_can_refer_to_tables_that_the_dump_lacks(shop: Shop) -> None:
     ],
 )
 def test_a_dump_cannot_change_tables_that_it_does_not_create(shop: Shop, statement: str) -> None:
-    assert_refused(shop, ITEM + statement, "line 3: it creates tables, and also uses the table (sale|log)")
+    assert_refused(shop, ITEM + statement, "line 3: the dump creates tables but also uses the table (sale|log)")
 
 
 def test_a_script_runs_in_one_transaction(shop: Shop) -> None:
@@ -271,7 +271,7 @@ def test_a_trigger_can_write_to_another_database_of_the_application(shop: Shop, 
 
 def test_a_fragment_loads_with_partial_and_drops_nothing_else(shop: Shop) -> None:
     fragment = f"-- MySQL dump 10.13\n{ITEM}DROP TABLE IF EXISTS log;\nCREATE TABLE log (id"
-    assert_refused(shop, fragment, "is cut off")
+    assert_refused(shop, fragment, "is truncated")
     assert "incomplete statement in line 5 skipped" in shop.load(fragment, partial=True).changes
     assert shop.ask("SELECT id FROM item; SELECT id FROM log") == ["1", "3", "1"]
 

@@ -35,7 +35,7 @@ def logs(begin: Begin, tmp_path: Path) -> list[Path]:
 
 def test_a_restore_does_not_go_on_over_lost_changes(logs: list[Path]) -> None:
     last = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(logs[0].stat().st_mtime))
-    with pytest.raises(AgentError, match=rf"changes before the binary log binlog\.\d+ were lost .* by --to '{last}'"):
+    with pytest.raises(AgentError, match=rf"changes before binary log binlog\.\d+ were lost .* use --to '{last}'"):
         replayable_logs(logs, LATEST, print, "0-1-2")
 
 
@@ -44,7 +44,7 @@ def test_what_was_before_them_can_be_restored(logs: list[Path]) -> None:
 
 
 def test_logs_that_begin_after_the_backup_are_refused(logs: list[Path]) -> None:
-    with pytest.raises(AgentError, match="the binary logs begin after the backup"):
+    with pytest.raises(AgentError, match="a gap between the backup and the first binary log"):
         replayable_logs(logs[1:], LATEST, print, "0-1-2")
     assert replayable_logs(logs[:2], LATEST, print, "0-1-2") == logs[:2]
 

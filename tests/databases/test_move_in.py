@@ -30,7 +30,7 @@ def shop(begin: Begin, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Shop:
 def test_keys_and_domains_follow(shop: Shop, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     routes = json.dumps({"https://*.new.test/": {}}).encode()
     monkeypatch.setenv("MAGENTO_CLOUD_ROUTES", base64.b64encode(routes).decode())
-    with pytest.raises(InputError, match="it is no Magento's"):
+    with pytest.raises(InputError, match="it is not a Magento database"):
         magento.domains(shop.inside)
     shop.server.ask(f"""
         CREATE TABLE shop.m2_core_config_data (config_id SERIAL, scope TEXT, scope_id INT, path TEXT, value TEXT);
@@ -43,8 +43,8 @@ def test_keys_and_domains_follow(shop: Shop, tmp_path: Path, monkeypatch: pytest
     before = shop.state()
     for pair, why in {
         "oldx.test=de.new.test": "did you mean `old.test`",
-        "old.test=other.test": "does not answer to other.test",
-        "https://old.test/de/=new.test": "is not OLD=NEW",
+        "old.test=other.test": "other.test is not a domain of",
+        "https://old.test/de/=new.test": "must be OLD=NEW",
         "de.old.test=de.new.test": "two new names",
     }.items():
         with pytest.raises(InputError, match=why):
@@ -64,7 +64,7 @@ def test_keys_and_domains_follow(shop: Shop, tmp_path: Path, monkeypatch: pytest
     file.write_text(installed)
     file.chmod(0o640)
     assert magento.check_keys(shop.inside).unreadable == ("payment/a (default 0)", "payment/b (default 0)")
-    with pytest.raises(InputError, match="do not open 2 of 2"):
+    with pytest.raises(InputError, match="cannot decrypt 2 of 2"):
         magento.replace_keys(shop.inside, [SECOND, FIRST], force=False)
     assert file.read_text() == installed and not vault
     done = magento.replace_keys(shop.inside, [FIRST, SECOND], force=False)

@@ -16,15 +16,15 @@ from trivet.node.services.application.upgrade.pending import Statement
 TABLE = """(id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(40) COMMENT 'it''s,\\n`x`', data BLOB, parent INT,
   FOREIGN KEY (parent) REFERENCES parent (id))"""
 CHANGES = {
-    "ADD COLUMN note TEXT NULL COMMENT 'is NOT NULL; \\\\! größer'": ("gets the column note", True),
-    "ADD COLUMN n INT NOT NULL DEFAULT 0, ADD INDEX by_n (n)": ("gets the column n, the key by_n", True),
-    "ADD COLUMN settings JSON NULL": ("gets the column settings", True),
-    "ADD COLUMN n INT NOT NULL COMMENT 'no DEFAULT 1'": ("gets the column n, which may refuse rows", False),
-    "ADD CONSTRAINT one UNIQUE KEY (name)": ("gets the key one, which may refuse rows", False),
-    "ADD CONSTRAINT up FOREIGN KEY (id) REFERENCES parent (id)": ("gets the key up, which may refuse rows", False),
-    "MODIFY COLUMN name VARCHAR(20)": ("changes or loses the column name", False),
-    "ADD COLUMN more BLOB, DROP COLUMN data": ("changes or loses the column data", False),
-    "DEFAULT CHARSET=ascii": ("changes or loses the column name, its options", False),
+    "ADD COLUMN note TEXT NULL COMMENT 'is NOT NULL; \\\\! größer'": ("adds the column note", True),
+    "ADD COLUMN n INT NOT NULL DEFAULT 0, ADD INDEX by_n (n)": ("adds the column n, the key by_n", True),
+    "ADD COLUMN settings JSON NULL": ("adds the column settings", True),
+    "ADD COLUMN n INT NOT NULL COMMENT 'no DEFAULT 1'": ("adds the column n, which may reject rows", False),
+    "ADD CONSTRAINT one UNIQUE KEY (name)": ("adds the key one, which may reject rows", False),
+    "ADD CONSTRAINT up FOREIGN KEY (id) REFERENCES parent (id)": ("adds the key up, which may reject rows", False),
+    "MODIFY COLUMN name VARCHAR(20)": ("changes or drops the column name", False),
+    "ADD COLUMN more BLOB, DROP COLUMN data": ("changes or drops the column data", False),
+    "DEFAULT CHARSET=ascii": ("changes or drops the column name, its options", False),
     "MODIFY COLUMN data BLOB NULL": None,
 }
 
@@ -58,8 +58,8 @@ def test_each_change_is_told_as_what_it_is(live, folder):
     done = rehearsal.rehearse(statements, live, folder)
     assert [(one.effect.words, one.effect.only_adds) for one in done] == [
         *((f"{table} {said[0]}", said[1]) for table, said in zip(tables, CHANGES.values(), strict=True) if said),
-        ("the table ne`w is new", True),
-        ("the table old goes", False),
+        ("table ne`w is created", True),
+        ("table old is dropped", False),
     ]
     assert live.dump([], "--skip-comments") == before
     assert done[0].statement.text.endswith("ALGORITHM=INSTANT")
@@ -76,7 +76,7 @@ def test_rows_count_where_they_are_read(live, folder, monkeypatch):
     statements = [Statement("large", f"ALTER TABLE large ADD {text}") for text in ("COLUMN n INT", "INDEX (n)")]
     column, key = rehearsal.rehearse(statements, live, folder)
     assert (column.seconds, key.seconds) == (1.0, pytest.approx(200, rel=0.3))
-    with pytest.raises(AgentError, match=r"the change of large fails in a copy of it: .*Duplicate entry"):
+    with pytest.raises(AgentError, match=r"the change to large failed on a test copy: .*Duplicate entry"):
         rehearsal.rehearse([Statement("large", "ALTER TABLE large ADD UNIQUE (data(2))")], live, folder)
 
 

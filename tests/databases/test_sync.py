@@ -48,4 +48,4 @@ def test_everything_gets_there_and_nobodys_address(
     assert world.rows("SHOW TABLES") == ["good", "numbers", "search", "visits"]
     assert world.rows("SELECT COUNT(*) FROM visits FOR SYSTEM_TIME ALL") == ["1"]
     assert "customer.de" not in world.dumped()
-    assert "the view broken is left out" in capsys.readouterr().out
+    assert "skipping the view broken" in capsys.readouterr().out

@@ -71,11 +71,11 @@ def server(request: pytest.FixtureRequest) -> Iterator[ScratchDatabase]:
     ("damage", "until", "good", "told"),
     [
         ("pass", "inf", 4, ""),
-        (CUT.format(-1), "inf", 4, "the last binary log is not whole: what came after"),
-        (CUT.format(0), "inf", 0, "binlog.000001 is damaged: everything up to"),
+        (CUT.format(-1), "inf", 4, "the last binary log is incomplete: changes after"),
+        (CUT.format(0), "inf", 0, "binlog.000001 is damaged: use --to"),
         (CUT.format(0), "1", 1, ""),
-        (FLIP, "inf", 0, "binlog.000002 is damaged: everything up to"),
-        ("del logs[1]", "inf", 0, "the store lacks the binary log before binlog.000003"),
+        (FLIP, "inf", 0, "binlog.000002 is damaged: use --to"),
+        ("del logs[1]", "inf", 0, "the binary log before binlog.000003 is missing"),
     ],
 )
 def test_what_is_missing_is_told(server: ScratchDatabase, damage: str, until: str, good: int, told: str) -> None:

@@ -81,7 +81,7 @@ class Here:
     def relationships(self) -> dict[str, dict[str, str]]:
         return {"database": {"path": self.database}}
 
-    def ask(self, _relationship: str, question: str) -> str:
+    def query(self, _relationship: str, question: str) -> str:
         return self.server.sql(question, self.database)
 
     def tables(self, relationship: str) -> tuple[str, ...]:
@@ -117,7 +117,7 @@ class World:
         _DatabaseSync(plan, TrackedRun(lease, "", ""), target, print).do()
 
     def rows(self, question: str) -> list[str]:
-        return self.staging.ask("database", question).splitlines()
+        return self.staging.query("database", question).splitlines()
 
     def dumped(self) -> str:
         return self.staging.server.run(["mariadb-dump", "--skip-comments", "--skip-extended-insert", "staging"])
@@ -207,7 +207,7 @@ def test_keys_of_production_do_not_get_to_an_empty_staging(world: World) -> None
 
 def test_what_fails_leaves_staging_as_it_was(world: World) -> None:
     before = world.dumped()
-    with pytest.raises(InputError, match=r"still have e-mail addresses.*shop_note\.note \(2 rows\)"):
+    with pytest.raises(InputError, match=r"still contains e-mail addresses.*shop_note\.note \(2 rows\)"):
         world.sync("like: magento\n")
     assert world.dumped() == before
     world.staging.fails = "the index cannot be built"

@@ -108,7 +108,7 @@ def test_a_file_that_cannot_be_read_is_named_and_costs_itself_alone(settings: Se
     saved = Repository(settings).upload([str(shared), "/proc/self/mem"], TAGS, allow_unreadable=True)
     assert [item.path for item in saved.unread] == ["/proc/self/mem"]
     assert saved.files == 1
-    with pytest.raises(AgentError, match=r"(?i)/proc/self/mem cannot be read: .*input/output error"):
+    with pytest.raises(AgentError, match=r"(?i)cannot read /proc/self/mem: .*input/output error"):
         Repository(settings).upload([str(shared), "/proc/self/mem"], TAGS)
 
 

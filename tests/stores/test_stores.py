@@ -149,15 +149,15 @@ def test_a_store_keeps_what_it_gets_and_says_what_is_wrong(served: Served, tmp_p
     store.forget([store.snapshots(backup="a")[0].id], prune=True)
     assert len(store.snapshots(part="manifest")) == (2 if served.settings.append_only else 1)
 
-    with pytest.raises(AgentError, match="another password than backup_password"):
+    with pytest.raises(AgentError, match="backup_password does not match the backup repository"):
         Repository(replace(served.settings, password="another one")).check()
 
     damage(served.data)
-    with (tmp_path / "copy").open("wb") as target, pytest.raises(AgentError, match="the store is damaged"):
+    with (tmp_path / "copy").open("wb") as target, pytest.raises(AgentError, match="the backup repository is damaged"):
         store.dump(large.snapshot, "/large", target)
 
     served.stop()
-    with pytest.raises(AgentError, match="the store does not answer"):
+    with pytest.raises(AgentError, match=r"the backup repository (is unreachable|did not respond)"):
         store.check()
     served.start()
     assert store.read(kept.snapshot, "/note.json") == "second"

@@ -73,7 +73,7 @@ def test_a_manifest_that_does_not_answer_once_costs_nothing(
 
     def refused(self: Repository, snapshot: str, path: str) -> str:
         if snapshot == away:
-            raise AgentError("the store does not answer")
+            raise AgentError("the backup repository is unreachable")
         return read(self, snapshot, path)
 
     with monkeypatch.context() as patch:
@@ -125,6 +125,6 @@ def test_a_backup_without_its_data_is_not_listed_as_proven(settings: Settings) -
     store.forget([item.id for item in store.snapshots(backup="a", part="database")], prune=True)
     there = stored.read_contents(store)
     assert [item.id for item in there.backups] == ["b"]
-    assert there.damaged == {"a": "its database is not in the store any more"}
-    with pytest.raises(AgentError, match="backup a cannot be restored: its database is not in the store any more"):
+    assert there.damaged == {"a": "its database is no longer in the repository"}
+    with pytest.raises(AgentError, match="backup a cannot be restored: its database is no longer in the repository"):
         stored.find_backup(store, "a")

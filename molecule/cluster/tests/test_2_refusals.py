@@ -68,7 +68,7 @@ def inventory(tmp_path: Path, **changes: object) -> Path:
         ({"address": "192.0.2.11"}, "have the same address 192.0.2.11"),
         ({"count": 2}, "has 2 nodes"),
         ({"count": 4}, "has 4 nodes"),
-        ({"trivet_size": "7"}, "size '7' is not in the table"),
+        ({"trivet_size": "7"}, "unknown size '7'"),
     ],
 )
 def test_bad_inventories(tmp_path: Path, changes: dict[str, object], words: str) -> None:
@@ -91,7 +91,7 @@ def test_an_unknown_size(lab: LabState) -> None:
     before = journals(lab)
     result = trivet("upscale", lab.name, "--size", "7", "--yes")
     assert result.returncode == 2
-    assert "is not in the table" in " ".join(result.stderr.split())
+    assert "unknown size '7'" in " ".join(result.stderr.split())
     assert journals(lab) == before
 
 
@@ -104,7 +104,7 @@ def test_a_size_that_is_too_small(lab: LabState, tmp_path: Path, monkeypatch: py
     before = journals(lab)
     result = trivet("upscale", lab.name, "--size", "6", "--yes")
     assert result.returncode == 2
-    assert "needs at least" in " ".join(result.stderr.split())
+    assert "the services need at least" in " ".join(result.stderr.split())
     assert journals(lab) == before
 
 

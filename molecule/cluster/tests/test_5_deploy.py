@@ -81,7 +81,7 @@ def test_one_with_a_schema_change_holds_and_loses_nobody(
         (".magento.app.yaml", "php bin/store build", "exit 4", "build hook failed with status code 4"),
         (".magento.app.yaml", "type: php:8.", "type: php:9.", "php:9."),
         (".magento.app.yaml", '"mysql:mysql"', '"mysqll:mysql"', "Invalid configuration files"),
-        (".magento.app.yaml", '"shared:files/var"', '"shared:files/other"', "would stay behind unused"),
+        (".magento.app.yaml", '"shared:files/var"', '"shared:files/other"', "would no longer use the active release"),
         ("pub/health_check.php", "declare(strict_types=1);", "http_response_code(500); exit;", "/health_check.php"),
     ],
 )

@@ -112,8 +112,8 @@ def test_a_column_goes_while_requests_wait(environment: Environment, rude: Path,
     nodes[0].check_output(f"mv {SHARED}/var/wants-note {SHARED}/var/wants-store")
     done = deploy(environment, rude, lambda event: told.append(getattr(event, "text", "")))
     nodes[0].check_output(f"rm {SHARED}/var/wants-store")
-    decided = told.index("requests wait for the hook: store_order changes or loses the column note")
-    assert told[decided + 1].startswith("expect them to wait about")
+    decided = told.index("requests are held during the hook: store_order changes or drops the column note")
+    assert told[decided + 1].startswith("expect requests to be held for about")
     assert "hold" in done.steps and not any(map(orders_have_note, nodes))
     assert len(static(nodes)) == 1 and static(nodes) != before
     is_open(nodes)

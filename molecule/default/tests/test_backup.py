@@ -56,7 +56,7 @@ class Backups:
             try:
                 return api.create(self.environment, "", anywhere=False, log=print)
             except RemoteError as error:
-                if "makes a backup just now" not in str(error) or time.monotonic() > until:
+                if "a backup is already running" not in str(error) or time.monotonic() > until:
                     raise
             time.sleep(2)
 
@@ -79,7 +79,7 @@ class Backups:
         return " ".join(self.agent("backup list", ahead)["told"])
 
     def working(self) -> bool:
-        return "began a backup" in self.told()
+        return "started a backup" in self.told()
 
     def fit(self) -> bool:
         # testinfra's word for a node that SSH does not reach.
@@ -129,7 +129,7 @@ def older_ones_stay_and_the_next_is_good(backups: Backups) -> Iterator[None]:
     backups.free()
     made = backups.create()
     assert {*before, made.id} <= backups.ids()
-    assert not re.search("fail|broken off", backups.told())
+    assert not re.search("fail|interrupted", backups.told())
 
 
 def test_one_can_be_stopped(backups: Backups) -> None:
@@ -139,7 +139,7 @@ def test_one_can_be_stopped(backups: Backups) -> None:
         assert api.stop(backups.environment) == [backups.environment.nodes[0].name]
         assert time.monotonic() - began < PROMPT_SECONDS
         assert runner.wait(SECONDS) != 0
-    assert "stopped it" in backups.told()
+    assert "stopped by" in backups.told()
     assert api.stop(backups.environment) == []
 
 
@@ -160,7 +160,7 @@ def test_one_of_a_node_that_lost_its_power_is_told(backups: Backups) -> None:
         subprocess.run(["incus", "restart", "--force", backups.environment.nodes[0].name], check=True)
         assert runner.wait(SECONDS) != 0
         backups.wait(backups.fit)
-    assert "broken off" in backups.told(ahead="+3m")
+    assert "was interrupted" in backups.told(ahead="+3m")
 
 
 def test_a_clock_that_is_set_back_holds_none_up(backups: Backups) -> None:
@@ -177,9 +177,9 @@ def test_a_clock_that_is_set_back_holds_none_up(backups: Backups) -> None:
 @pytest.mark.parametrize(
     ("changed", "said"),
     [
-        ({"password": "not that one"}, "another password than backup_password"),
-        ({"repository": "rest:http://127.0.0.1:9/"}, "the store does not answer"),
-        ({"repository": f"{SMALL}/store"}, "the store is full"),
+        ({"password": "not that one"}, "backup_password does not match the backup repository"),
+        ({"repository": "rest:http://127.0.0.1:9/"}, "the backup repository (is unreachable|did not respond)"),
+        ({"repository": f"{SMALL}/store"}, "the backup repository is full"),
     ],
 )
 def test_a_store_that_takes_nothing_is_told(backups: Backups, changed: dict[str, str], said: str) -> None:
@@ -190,7 +190,7 @@ def test_a_store_that_takes_nothing_is_told(backups: Backups, changed: dict[str,
                 backups.agent("backup store")
             with pytest.raises(RemoteError, match=said):
                 backups.create()
-        assert said in backups.told()
+        assert re.search(said, backups.told())
     finally:
         backups.node.check_output(f"umount {SMALL}")
 

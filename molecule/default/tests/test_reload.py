@@ -47,7 +47,7 @@ def notes(lab: LabState) -> dict[str, str | None]:
     """What the verdict says of what waits for a reload, with the next command."""
     result = subprocess.run(["trivet", "status", lab.name, "--json"], capture_output=True, text=True, timeout=90)
     findings = json.loads(result.stdout)["findings"]
-    waiting = [item for item in findings if "waits for a reload since" in item["reason"]]
+    waiting = [item for item in findings if "is waiting for a reload since" in item["reason"]]
     return {item["reason"].split()[0]: item["next_command"] for item in waiting}
 
 

@@ -75,7 +75,7 @@ def test_the_database_is_the_applications_alone(trivet: Command, tmp_path: Path)
     text = gzip.decompress(dump.read_bytes()).decode()
     assert "CREATE TABLE `store_product`" in text and text.rstrip().splitlines()[-1].startswith("-- Dump completed")
     assert dump.stat().st_mode & 0o077 == 0
-    assert "is there already" in trivet("db dump", "--file", str(dump), code=2)
+    assert "already exists" in trivet("db dump", "--file", str(dump), code=2)
 
 
 def test_files_go_into_a_mount_and_come_back(trivet: Command, tmp_path: Path) -> None:
