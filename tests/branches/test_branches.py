@@ -166,7 +166,7 @@ def test_wrong_files_and_services_are_told_before_anything_is_made(grid: Grid, s
     shutil.copytree(shop, broken)
     services = broken / ".magento" / "services.yaml"
     services.write_text(services.read_text() + "queue:\n    type: rabbitmq:3.9\n", encoding="utf-8")
-    with pytest.raises(InputError, match="queue: Integration has no rabbitmq"):
+    with pytest.raises(InputError, match="queue: branch environments do not support rabbitmq"):
         grid.push("queue", broken)
     services.write_text("mysql: [", encoding="utf-8")
     with pytest.raises(InputError, match="Invalid configuration files"):
@@ -179,7 +179,7 @@ def test_more_than_the_limit_is_refused_by_name(
 ) -> None:
     before = things(grid.integration)
     full = Integration(grid.integration.registry.directory, Settings(most_active=2))
-    with pytest.raises(InputError, match="2 active environments, and 2 may be: feature/Ünö, main"):
+    with pytest.raises(InputError, match="2 active environments, and the limit is 2: feature/Ünö, main"):
         full.branch(PROJECT, "third", "main", grid.lines.append)
     assert things(grid.integration) == before
 
@@ -187,7 +187,7 @@ def test_more_than_the_limit_is_refused_by_name(
 def test_a_branch_there_is_and_a_parent_there_is_not(
     grid: Grid, main: BranchEnvironment, feature: BranchEnvironment
 ) -> None:
-    with pytest.raises(InputError, match="has an environment feature/Ünö already"):
+    with pytest.raises(InputError, match="already has an environment named feature/Ünö"):
         grid.branch(feature.branch)
     with pytest.raises(InputError, match="has no environment nowhere"):
         grid.branch("other", "nowhere")
@@ -207,7 +207,7 @@ made.branch("small", "killed", "main", lambda line: print(line, flush=True))
     "word",
     [
         "Copying the data",
-        pytest.param("stood still", marks=pytest.mark.long),
+        pytest.param("was frozen", marks=pytest.mark.long),
         pytest.param("Preparing deployment", marks=pytest.mark.long),
         "Executing deploy hook",
     ],
@@ -260,7 +260,7 @@ def test_an_inactive_one_has_no_containers_and_no_data(note: Notes) -> None:
     try:
         note.integration.deactivate(SMALL, "idle")
         assert note.integration.containers(SMALL, "idle") == {}
-        with pytest.raises(InputError, match="idle is inactive"):
+        with pytest.raises(InputError, match="idle is not active: its state is inactive"):
             note.integration.idle_controller.resume(SMALL, "idle")
         note.push("idle", "first")
         assert note.page("idle") == "first 1"
@@ -278,11 +278,11 @@ def test_a_snapshot_brings_all_data_back(grid: Grid, main: BranchEnvironment, fe
     grid.ask(feature.branch, "mysql", f'{SQL} "CREATE TABLE {mark} AS SELECT 7 AS seven"')
     grid.ask(feature.branch, "app", f"echo before >{file}")
     grid.integration.snapshot(PROJECT, feature.branch, "before")
-    with pytest.raises(InputError, match="has a snapshot before"):
+    with pytest.raises(InputError, match="already has a snapshot named before"):
         grid.integration.snapshot(PROJECT, feature.branch, "before")
     grid.ask(feature.branch, "mysql", f'{SQL} "DROP TABLE {mark}"')
     grid.ask(feature.branch, "app", f"rm {file}")
-    with pytest.raises(InputError, match="has no snapshot other; there is before"):
+    with pytest.raises(InputError, match="has no snapshot other; available: before"):
         grid.integration.restore(PROJECT, feature.branch, "other", grid.lines.append)
     grid.integration.restore(PROJECT, feature.branch, "before", grid.lines.append)
     assert grid.ask(feature.branch, "mysql", f'{SQL} "SELECT seven FROM {mark}"') == "7"
@@ -336,7 +336,7 @@ def test_a_push_adds_a_service_and_refuses_to_change_one(note: Notes) -> None:
     assert note.page("main") == f"more {int(page.split()[1]) + 1}"
     services.write_text(text + "locks:\n    type: mysql:10.11\n    disk: 512\n", encoding="utf-8")
     file.write_text(related.replace("locks:redis", "locks:mysql"), encoding="utf-8")
-    with pytest.raises(InputError, match="locks was redis and is mysql now"):
+    with pytest.raises(InputError, match="changing locks from redis to mysql would lose its data"):
         note.push("main", more)
 
 
@@ -346,7 +346,7 @@ def test_its_debian_is_that_of_its_php(note: Notes, main: BranchEnvironment) -> 
     file = newer / ".magento.app.yaml"
     file.write_text(file.read_text().replace("type: php:8.2", "type: php:8.4"), encoding="utf-8")
     page = note.page("main")
-    with pytest.raises(InputError, match=r"type is php:8\.4, and main has Debian 12 with PHP 8\.2"):
+    with pytest.raises(InputError, match=r"type is php:8\.4, but main has Debian 12 with PHP 8\.2"):
         note.push("main", newer)
     assert note.page("main") == page
 

@@ -66,7 +66,7 @@ def test_a_branch_has_the_variables_of_its_parent_after_a_deploy(
         assert listed["env:OWN_KEY"]["value"] is None
         trivet("environment", "redeploy", child)
         assert trivet("ssh", child, "--", "printenv", "FROM_PARENT", "OWN_KEY").splitlines() == [value, "hidden"]
-        assert "it comes from main" in trivet("variable", "delete", child, "env:FROM_PARENT", code=2)
+        assert "it is inherited from main" in trivet("variable", "delete", child, "env:FROM_PARENT", code=2)
     finally:
         trivet("variable", "delete", parent, "env:FROM_PARENT")
 
@@ -88,5 +88,5 @@ def test_an_inactive_branch_comes_back_with_its_own_release_and_the_data_of_its_
     assert made.parent == "main"
     assert grid.page(feature.branch, "/assets/own.txt") == (200, "own")
     assert grid.ask(feature.branch, "app", f"cat /srv/shared/store/pub/media/{mark}.txt") == mark
-    with pytest.raises(InputError, match="is active already"):
+    with pytest.raises(InputError, match="is already active"):
         grid.integration.activate(PROJECT, feature.branch, grid.lines.append)

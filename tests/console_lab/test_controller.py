@@ -29,7 +29,7 @@ def operator(console: Console) -> Iterator[Visitor]:
 
 
 def serving(name: str) -> str:
-    return next(iter(json.loads(trivet("releases", name, "--json").stdout)["nodes"].values()))["current"]
+    return next(iter(json.loads(trivet("release", "list", name, "--json").stdout)["nodes"].values()))["current"]
 
 
 def test_it_reads_health_history_and_plans_of_the_nodes(operator: Visitor, console: Console) -> None:
@@ -38,8 +38,8 @@ def test_it_reads_health_history_and_plans_of_the_nodes(operator: Visitor, conso
     operator.inspect("controller-health")
     operator.press("Activities")
     operator.press(re.compile("^Deploy of"))
-    expect(operator.page.locator("#chart")).to_contain_text("ship")
-    expect(operator.page.locator("#log")).to_contain_text("ship begin")
+    expect(operator.page.locator("#chart")).to_contain_text("upload")
+    expect(operator.page.locator("#log")).to_contain_text("upload begin")
     operator.inspect("controller-deploy")
     for verb in ("restart", "patch", "recover"):
         operator.open(f"/environments/{console.name}/{verb}")
@@ -61,7 +61,7 @@ def test_a_backup_is_made_and_restored_beside_the_shop(standing: LabState, opera
     operator.press("Backups")
     expect(operator.page.locator("main")).to_contain_text(made)
     operator.press("Restore")
-    for label, text in (("Backup", made), ("A database", "kept"), ("Into", "restored")):
+    for label, text in (("Backup", made), ("Database", "kept"), ("Into", "restored")):
         operator.enter(label, text)
     operator.press("Show the plan", "button")
     operator.enter(f"Type {console.name} to confirm", console.name)

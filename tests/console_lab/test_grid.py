@@ -84,10 +84,10 @@ def browser(grid: Grid) -> Iterator[Browser]:
 
 def token_of(visitor: Visitor, role: str) -> str:
     visitor.open("/people")
-    visitor.enter("Name of the token", f"ci-{time.time():.0f}")
+    visitor.enter("Token name", f"ci-{time.time():.0f}")
     visitor.enter("Role", role)
     visitor.enter("Days", "1")
-    visitor.press("Make a token", "button")
+    visitor.press("Create a token", "button")
     return visitor.page.inner_text("#secret")
 
 
@@ -105,14 +105,14 @@ def test_branch_push_log_and_merge_through_a_restart(grid: Grid, browser: Browse
         developer.press("Branch", "button")
         units = grid.root("systemctl restart trivet-desk trivet-console; systemctl list-units 'trivet-activity-*'")
         assert developer.page.url.rpartition("/")[2] in units
-        assert "feature/x serves" in developer.sees_done(PUSH_SECONDS)
+        assert "feature/x runs" in developer.sees_done(PUSH_SECONDS)
         developer.press("feature/x")
         commit = changed(grid, hand)
         push = grid.clone.begin("HEAD:refs/heads/feature/x")
         developer.press(f"Push {commit[:7]}")
         log = developer.sees_done(PUSH_SECONDS)
         push.communicate()
-        assert log.startswith("Processing activity") and log.endswith(f"serves {commit[:7]}\n")
+        assert log.startswith("Processing activity") and log.endswith(f"now runs {commit[:7]}\n")
         developer.inspect("grid-push")
         go(developer, "feature/x", "Merge")
         developer.press("Merge", "button")
@@ -217,7 +217,7 @@ def test_the_first_page_is_quick_and_ten_browsers_cost_the_nodes_little(grid: Gr
 def test_the_settings_of_the_role(grid: Grid) -> None:
     assert not grid.converge() and grid.status(f"http://{HOST}/") == 308
     openid = {"grid_openid_issuer": "https://localhost", "grid_openid_client": "a", "grid_openid_secret": "hush"}
-    with pytest.raises(PlaybookError, match="takes for each group a role"):
+    with pytest.raises(PlaybookError, match="must map each group to a role"):
         grid.converge(**openid, grid_openid_groups={"staff": {"shop": "boss"}})
     grid.converge(grid_login=True, **openid, grid_openid_groups={"staff": {"shop": "viewer"}})
     assert "single sign-on" in grid.shell(f"curl https://{HOST}/")

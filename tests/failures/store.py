@@ -41,7 +41,7 @@ def backed_up_here(lab: LabState, folder: Path) -> Iterator[None]:
             setting.write_text(f"backup_enabled: true\nbackup_repository: rest:http://{address}/{time.time_ns()}/\n")
             trivet("converge", lab.name, timeout=1800)
             if on(lab.nodes[0].name, "mariadb -Ne 'SELECT @@log_bin'").strip() == "0":
-                trivet("restart", lab.name, "--all", "--yes", timeout=1800)
+                trivet("node", "restart", lab.name, "--all", "--yes", timeout=1800)
             yield
         finally:
             setting.unlink()
@@ -52,7 +52,7 @@ def back_up(lab: LabState) -> None:
     end = time.monotonic() + FIRST_BACKUP_SECONDS
     words = ["trivet", "backup", "create", lab.name]
     while (done := subprocess.run(words, capture_output=True, text=True, timeout=900)).returncode:
-        assert "makes a backup just now" in " ".join(done.stderr.split()) and time.monotonic() < end, done.stderr
+        assert "a backup is already running" in " ".join(done.stderr.split()) and time.monotonic() < end, done.stderr
         time.sleep(5)
 
 

@@ -45,7 +45,7 @@ def test_a_killed_runner_of_a_deploy_is_gone_on_with(
             run.kill()
             again = Run("deploy", lab.name, "--resume")
             if step in TAKEN_BACK_IN:
-                assert again.ended() == 2 and "was taken back" in again.error, again.error
+                assert again.ended() == 2 and "has been undone" in again.error, again.error
                 assert serving(lab) == before
             else:
                 assert again.ended() == 0, again.error

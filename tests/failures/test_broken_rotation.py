@@ -43,7 +43,7 @@ def check_end(report: ProbeReport, lab: LabState, size: str) -> None:
 def halted(run: Run, *words: str) -> None:
     """The run ended at a gate, and its error has the words and names the next command."""
     assert run.ended() == 2, run.events[-5:]
-    for word in (*words, "rotation"):
+    for word in (*words, "rollout"):
         assert word in run.error, run.error
 
 
@@ -64,11 +64,11 @@ def test_a_machine_a_provider_and_a_service_that_fail(
     def work() -> None:
         run = Run("upscale", lab.name, "--size", size, "--yes")
         does_not_boot(run)
-        run = Run("rotation", "resume", lab.name, environment={"PATH": failing_provider(tmp_path)})
+        run = Run("rollout", "resume", lab.name, environment={"PATH": failing_provider(tmp_path)})
         fails_half_way(run)
-        run = Run("rotation", "resume", lab.name)
+        run = Run("rollout", "resume", lab.name)
         does_not_come_back(run)
-        run = Run("rotation", "resume", lab.name)
+        run = Run("rollout", "resume", lab.name)
         assert run.ended() == 0, run.error
 
     def does_not_boot(run: Run) -> None:
@@ -85,7 +85,7 @@ def test_a_machine_a_provider_and_a_service_that_fail(
         node = run.until("step begins", step="drain")["node"]
         on(node, "systemctl mask nginx")
         halted(run, node, "nginx")
-        assert "start" in run.error or "gate" in run.error
+        assert "start" in run.error or "readiness check" in run.error
         on(node, "systemctl unmask nginx")
 
     report = measure(environment, work)
@@ -117,7 +117,7 @@ def test_a_state_transfer_a_full_disk_and_a_lost_network(environment: Environmen
         run = Run("upscale", lab.name, "--size", size, "--yes")
         needs_a_whole_transfer(run)
         has_no_room(run)
-        run = Run("rotation", "resume", lab.name)
+        run = Run("rollout", "resume", lab.name)
         loses_its_network(run)
 
     def needs_a_whole_transfer(run: Run) -> None:
@@ -139,8 +139,8 @@ def test_a_state_transfer_a_full_disk_and_a_lost_network(environment: Environmen
         node = run.until("step begins", step="stop")["node"]
         with_network_lost(lab, NETWORK_LOST_SECONDS)
         if run.ended() != 0:
-            assert node in run.error and "rotation" in run.error, run.error
-            run = Run("rotation", "resume", lab.name)
+            assert node in run.error and "rollout" in run.error, run.error
+            run = Run("rollout", "resume", lab.name)
             assert run.ended() == 0, run.error
 
     report = measure(environment, work)
@@ -182,7 +182,7 @@ def test_another_node_dies_during_the_rotation(environment: Environment, lab: La
         assert "stays drained" in run.error, run.error
         incus("start", dead)
         wait_until_two_serve(lab.name)
-        run = Run("rotation", "rollback", lab.name, "--yes")
+        run = Run("rollout", "rollback", lab.name, "--yes")
         assert run.ended() == 0, run.error
 
     report = measure(environment, work)
@@ -198,15 +198,15 @@ def test_a_search_engine_that_does_not_start_keeps_the_next_node_in(environment:
     options = "/etc/opensearch/jvm.options.d/wrong.options"
 
     def work() -> None:
-        run = Run("restart", lab.name, "--node", first, "--node", second, "--yes")
+        run = Run("node", "restart", lab.name, "--node", first, "--node", second, "--yes")
         node = run.until("step begins", step="drain")["node"]
         on(node, f"echo -XX:+NoSuchOption >{options}")
-        halted(run, f"{node}: soak", "search", "the node is in use again")
+        halted(run, f"{node}: stabilization", "search", "the node is back in service")
         assert [event["node"] for event in run.events if event.get("step") == "stop"] == [node, node]
         assert on(node, "ls /var/lib/trivet/drain").split() == ["search"]
-        assert not any("hold locks in the database" in event.get("text", "") for event in run.events)
+        assert not any("release their database locks" in event.get("text", "") for event in run.events)
         on(node, f"rm {options}")
-        run = Run("rotation", "resume", lab.name)
+        run = Run("rollout", "resume", lab.name)
         assert run.ended() == 0, run.error
 
     check(measure(environment, work), lab, LabState.load(lab.name).size, "a search engine does not start")

@@ -39,7 +39,7 @@ def test_consumers_do_not_delay_a_rotation(environment: Environment, lab: LabSta
     events: list[dict[str, Any]] = []
 
     def work() -> None:
-        run = Run("restart", lab.name, *(f"--node={name}" for name in restarted), "--yes")
+        run = Run("node", "restart", lab.name, *(f"--node={name}" for name in restarted), "--yes")
         assert run.ended(1800) == 0, run.error
         events.extend(run.events)
 
@@ -49,7 +49,7 @@ def test_consumers_do_not_delay_a_rotation(environment: Environment, lab: LabSta
     assert report.orders is not None and report.orders.found == report.orders.acknowledged > 0
     stopped = [event["node"] for event in events if event["event"] == "step ends" and event["step"] == "stop"]
     assert sorted(stopped) == restarted
-    assert any("hold locks in the database" in event.get("text", "") for event in events)
+    assert any("release their database locks" in event.get("text", "") for event in events)
     for node in lab.nodes:
         units = on(node.name, "systemctl list-units --plain --no-legend 'trivet-worker@*'")
         assert len(units.splitlines()) == CONSUMERS, units

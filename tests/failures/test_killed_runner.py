@@ -26,7 +26,7 @@ SECOND_RUNNER_IN = "start"
 
 def take_over_is_not_early(killed_at: float, run: Run) -> None:
     """The dead runner's lease is waited for: it renewed it at most RENEW_SECONDS before it died, or was renewing it."""
-    taken = next(event for event in run.events if event["event"] == "lease" and "took the lease over" in event["text"])
+    taken = next(event for event in run.events if event["event"] == "lease" and "took over the" in event["text"])
     assert taken["at"] - killed_at > LEASE_SECONDS - 2 * RENEW_SECONDS, run.events
 
 
@@ -51,11 +51,11 @@ def test_a_killed_runner_loses_nothing(environment: Environment, lab: LabState, 
                 )
                 assert other.returncode == 2, other.stdout
                 said = " ".join(other.stderr.split())
-                assert f"resize to size {size}" in said and "is not over" in said, said
+                assert f"resize to size {size}" in said and "is unfinished" in said, said
             time.sleep(moments.uniform(0.0, seconds))
             killed_at = run.kill()
             assert not children(["ansible-playbook", "rotation/", lab.name]), "a killed runner's playbook goes on"
-            run = Run("rotation", "resume", lab.name)
+            run = Run("rollout", "resume", lab.name)
         assert run.ended() == 0, run.error
         assert killed_at is not None
         take_over_is_not_early(killed_at, run)

@@ -53,7 +53,7 @@ def test_packages_are_upgraded_while_the_node_is_out(environment: Environment, l
     publish(node, "2.0")
 
     def work() -> None:
-        run = Run("patch", lab.name, "--node", node, "--yes")
+        run = Run("node", "patch", lab.name, "--node", node, "--yes")
         assert run.ended() == 0, run.error
 
     try:
@@ -70,7 +70,7 @@ def test_a_machine_is_replaced_by_a_new_one(environment: Environment, lab: LabSt
     incus("stop", "--force", node)
 
     def work() -> None:
-        run = Run("replace", lab.name, "--node", node, "--yes")
+        run = Run("node", "replace", lab.name, "--node", node, "--yes")
         assert run.ended(1800) == 0, run.error
 
     report = measure(environment, work)

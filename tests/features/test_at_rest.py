@@ -63,7 +63,7 @@ def test_an_idle_solr_logs_nothing(lab: LabState) -> None:
 
 
 def test_every_node_reaches_the_alert_receiver(environment: Environment) -> None:
-    trivet("alert", "test", environment.label)
+    trivet("test", "alert", environment.label)
     assert alerts(environment).count(("test", "noticed")) >= 3
     clear_alerts(environment)
 
@@ -82,7 +82,7 @@ def test_a_slow_page_and_a_new_error_are_found(environment: Environment) -> None
     assert (error["kind"], error["new"]) == ("DomainException", error["first"] > began)
     followed = trace(environment, ids[-1])
     assert [line["log"] for line in followed["lines"]] == ["haproxy", "nginx"] and followed["statements"]
-    profile = json.loads(trivet("profile", environment.label, "/report", "--json").stdout)["profile"]
+    profile = json.loads(trivet("debug", "profile", environment.label, "/report", "--json").stdout)["profile"]
     assert "findOrders" in json.dumps(profile)
 
 

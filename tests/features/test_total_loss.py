@@ -68,7 +68,7 @@ def test_ugly_data_come_back_on_new_machines(lab):
     incus("exec", first, "--", "python3", "-c", FILES)
     back_up(lab)
     said = subprocess.run(["trivet", "status", lab.name, "--json"], capture_output=True, text=True).stdout
-    assert "not InnoDB: shop.counted, shop.log, shop.search" in said
+    assert "non-InnoDB tables: shop.counted, shop.log, shop.search" in said
     sql(first, "INSERT INTO shop.orders (email) VALUES ('after-the-backup@example.com')")
     wait_for_logs(first)
     before = contents(first)

@@ -95,7 +95,7 @@ class Site:
         script = f"timeout 3 bash -c 'echo >/dev/tcp/{address}/{NGINX_PORT.default}' && echo reached || echo refused"
         return "reached" in incus("exec", machine, "--", "sh", "-c", script)
 
-    def ssh_command(self, machine: str, *words: str) -> str:
+    def incus(self, machine: str, *words: str) -> str:
         """What Incus of a machine says."""
         return incus("exec", machine, "--", "incus", *words)
 

@@ -22,7 +22,7 @@ def test_a_push_is_served_through_the_router(site: Site) -> None:
 
 
 def test_a_branch_lives_beside_its_parent(site: Site) -> None:
-    site.trivet("branch", "near", "main")
+    site.trivet("environment", "create", "near", "main")
     assert site.machine("near") == site.machine("main")
     assert site.page(site.info("near")["host"]) == "first 2"
 
@@ -30,8 +30,8 @@ def test_a_branch_lives_beside_its_parent(site: Site) -> None:
 def test_a_branch_goes_to_another_machine_when_there_is_no_room(site: Site) -> None:
     home = site.machine("main")
     with site.memory_taken(home, 800):
-        told = site.trivet("branch", "far", "main")
-    assert f"{home} has no room for another environment: {site.machine('far')} takes it" in told
+        told = site.trivet("environment", "create", "far", "main")
+    assert f"{home} has no capacity for another environment; using {site.machine('far')}" in told
     assert site.machine("far") != home
     assert site.page(site.info("far")["host"]) == "first 2"
 
@@ -69,12 +69,12 @@ def test_an_evacuated_machine_has_no_environment_left(site: Site) -> None:
     pages = {name: site.page(site.info(name)["host"]) for name in ("main", "near")}
     site.trivet("environment", "snapshot", "create", "main", "kept")
     told = site.trivet("grid", "evacuate", home)
-    assert f"main goes from {home} to" in told
+    assert f"moving main from {home} to" in told
     assert site.states()[home] == "evacuated"
     assert home not in {site.machine(name) for name in BRANCHES}
     assert {name: site.page(site.info(name)["host"]) for name in pages} == pages
     assert "kept" in site.trivet("environment", "snapshot", "list", "main")
-    assert "trivet-main-" not in site.ssh_command(home, "project", "list", "--format", "csv")
+    assert "trivet-main-" not in site.incus(home, "project", "list", "--format", "csv")
     site.trivet("grid", "restore", home)
     assert site.states()[home] == "up"
 
@@ -102,10 +102,10 @@ def test_a_lost_machine_takes_no_other_along(site: Site) -> None:
         assert "lost" in site.trivet("environment", "list")
         assert time.monotonic() - began < 10
         told = site.trivet("environment", "redeploy", lost, code=2)
-        assert f"{lost} lives on {home}, which does not answer" in told
+        assert f"{lost} runs on {home}, which is unreachable" in told
         assert "add --yes" in site.trivet("grid", "evacuate", home, code=2)
         told = site.trivet("grid", "evacuate", home, "--yes")
-        assert "with its data of" in told and "what came later is lost" in told
+        assert "with data from" in told and "later changes are lost" in told
         assert site.page(host).startswith("first")
         assert site.inside(lost, "cat var/early; ls var").split("\n")[0] == "kept"
         assert "late" not in site.inside(lost, "ls var")
@@ -113,7 +113,7 @@ def test_a_lost_machine_takes_no_other_along(site: Site) -> None:
         incus("start", home)
         until(lambda: site.states()[home] != "lost", 120)
     site.trivet("grid", "restore", home)
-    assert f"trivet-{lost}-" not in site.ssh_command(home, "project", "list", "--format", "csv")
+    assert f"trivet-{lost}-" not in site.incus(home, "project", "list", "--format", "csv")
 
 
 def test_a_machine_that_comes_back_starts_its_environments(site: Site) -> None:
@@ -128,7 +128,5 @@ def test_nothing_of_a_branch_stays_behind(site: Site) -> None:
     for name in ("near", "far"):
         site.trivet("environment", "delete", name, "--yes")
     for machine in site.machines:
-        said = site.ssh_command(machine, "project", "list", "--format", "csv") + site.ssh_command(
-            machine, "network", "list"
-        )
+        said = site.incus(machine, "project", "list", "--format", "csv") + site.incus(machine, "network", "list")
         assert not [line for line in said.splitlines() if "near-" in line or "far-" in line]

@@ -80,7 +80,7 @@ def test_what_it_costs(lab: Environment) -> None:
 def test_a_web_node_comes_with_the_load_and_goes(lab: Environment, deployed: None) -> None:
     """48 workers take 240 such requests a second; at 150 they are 62 % full."""
     page, seen = "/nap?ms=200", []
-    watching = Run("autoscale", LAB, "--watch")
+    watching = Run("web", "autoscale", LAB, "--watch")
     try:
         with customers(lab, page, 10) as answers:
             assert watching.until("decided")["wanted"] == 0
@@ -109,15 +109,15 @@ def test_a_machine_that_does_not_boot_is_removed_and_not_made_again_at_once(lab:
     settings, name = lab.inventory / "group_vars" / "all" / "metrics.yml", f"{LAB}-web-1"
     settings.write_text(SETTINGS.replace("{max", "{min: 1, max"))
     try:
-        eventually(lambda: json.loads(trivet("autoscale", LAB, "--plan", "--json").stdout)["wanted"] == 1, 180)
+        eventually(lambda: json.loads(trivet("web", "autoscale", LAB, "--plan", "--json").stdout)["wanted"] == 1, 180)
         with customers(lab, "/", 10) as answers:
-            scaling = Run("autoscale", LAB)
+            scaling = Run("web", "autoscale", LAB)
             until(lambda: "RUNNING" in incus("list", name, "--format=csv", "--columns=s"), 300)
             incus("stop", "--force", name)
             assert scaling.ended() == 2 and "its machines were removed" in scaling.error + str(scaling.events)
         assert {status for status, _, _ in answers} == {200}
         assert incus("list", name, "--format=csv") == "" and healthy(LAB)
-        eventually(lambda: "the next waits" in trivet("autoscale", LAB).stdout, 180)
+        eventually(lambda: "the next one waits" in trivet("web", "autoscale", LAB).stdout, 180)
     finally:
         settings.write_text(SETTINGS)
 
@@ -143,7 +143,7 @@ def test_each_rule_fires_once_and_is_over_again(lab: Environment, deployed: None
     rules = ("disk", "errors", "slow", "workers")
     with customers(lab, "/broken", 1), customers(lab, "/nap?ms=2000", 30, at_once=56):
         eventually(lambda: alerts(lab) == [(rule, "noticed") for rule in rules], 720)
-    assert "of the requests fail" in trivet("status", LAB).stdout
+    assert "of requests are failing" in trivet("status", LAB).stdout
     with customers(lab, "/nap?ms=1", 20):
         eventually(lambda: alerts(lab) == [(rule, state) for rule in rules for state in ("noticed", "resolved")], 720)
 

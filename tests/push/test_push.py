@@ -39,7 +39,7 @@ def test_a_push_is_live_on_every_node_when_it_ends(clone: Clone) -> None:
         "Opening application store",
         "Environment configuration",
         "Environment routes",
-        f"serves {commit[:7]}",
+        f"now runs {commit[:7]}",
     ]
     places = [told.index(words) for words in order]
     assert places == sorted(places), told
@@ -94,20 +94,20 @@ def test_wrong_files_are_told_at_once_with_their_lines(clone: Clone) -> None:
 def test_a_link_to_a_secret_of_the_machine_is_refused(clone: Clone) -> None:
     (clone.folder / "php.ini").symlink_to("/etc/trivet/vault-password")
     clone.commit()
-    refused(clone, "php.ini is a link that leads out of the repository")
+    refused(clone, "php.ini is a link to a path outside the repository")
 
 
 def test_an_unknown_branch_is_told_the_mapping(clone: Clone) -> None:
     code, told = clone.push("production:feature")
     assert code == 1
-    assert f"feature goes to no environment; production goes to {clone.lab.name}" in told
+    assert f"feature is not mapped to an environment; production deploys to {clone.lab.name}" in told
 
 
 def test_the_branch_of_an_environment_is_not_deleted(clone: Clone) -> None:
     before = clone.there()
     code, told = clone.push(":production")
     assert code == 1
-    assert "cannot be deleted" in told
+    assert "cannot delete production" in told
     assert clone.there() == before
 
 
@@ -122,15 +122,15 @@ def test_two_pushes_at_once_are_one_after_the_other(clone: Clone) -> None:
     begun.communicate(timeout=900)
     assert begun.returncode == 0
     assert code == 1
-    assert "Waiting for push" in told and "begun at" in told and "by lab" in told
-    assert f"lab pushed {first[:7]} to production meanwhile" in told
+    assert "Waiting for push" in told and "started at" in told and "by lab" in told
+    assert f"lab pushed {first[:7]} to production in the meantime" in told
     assert clone.there() == first
     assert shown(clone) == {"first"}
 
 
 def test_a_push_waits_for_another_change(clone: Clone) -> None:
     commit = changed(clone, "waited")
-    change = subprocess.Popen(["trivet", "exclusive", clone.lab.name, "--", "sleep", "30"])
+    change = subprocess.Popen(["trivet", "lock", "run", clone.lab.name, "--", "sleep", "30"])
     time.sleep(10)
     code, told = clone.push()
     assert change.wait(timeout=60) == 0
@@ -177,7 +177,7 @@ def test_the_account_does_nothing_but_git(clone: Clone) -> None:
         )
         assert done.returncode == 1
         assert done.stdout == ""
-        assert "this account takes `git push`, `git fetch`" in done.stderr
+        assert "this account accepts only `git push`, `git fetch`" in done.stderr
     forwarded = subprocess.run(
         [*clone.ssh, "-N", "-o", "ExitOnForwardFailure=yes", "-R", "0:127.0.0.1:22", f"git@{clone.address}"],
         capture_output=True,

@@ -52,7 +52,7 @@ def test_a_branch_has_the_index_of_its_parent_and_outlasts_a_bad_core(integrated
             services.write('    configuration: {cores: {collection1: {conf_dir: !archive "core"}}}\n')
         clone.commit()
         code, told = clone.push("main")
-        assert code != 0 and "Solr refuses the core collection1" in told, told
+        assert code != 0 and "Solr rejected the core collection1" in told, told
         assert documents("main") == {"first"}
     finally:
         for branch in ("feature/x", "main"):

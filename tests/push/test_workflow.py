@@ -45,7 +45,7 @@ def test_a_change_goes_from_a_branch_to_production(desk: Desk) -> None:
     assert code == 0, told
     assert (desk.page("feature/x"), desk.page("main")) == ((200, "second"), (200, "first"))
     code, told = desk.asks("environment", "merge", "feature/x")
-    assert code == 0 and f"serves {commit[:7]}" in told, told
+    assert code == 0 and f"into main and deployed {commit[:7]}" in told, told
     assert desk.page("main") == (200, "second")
     code, told = desk.asks("environment", "merge", "main", "production")
     assert code == 0, told
@@ -83,7 +83,7 @@ def test_a_viewer_sees_and_changes_nothing(desk: Desk) -> None:
     assert "main" in desk.asks("environment", "list", key=viewer)[1]
     for words in (("ssh", "main"), ("environment", "delete", "main"), ("db", "dump", "main"), ("branch", "y", "main")):
         code, told = desk.asks(*words, key=viewer)
-        assert code == 1 and "vera is viewer of" in told
+        assert code == 1 and "vera has the role viewer on" in told
     there = clone.there()
     ssh = " ".join(word.replace("push_ed25519", viewer) for word in clone.ssh)
     push = subprocess.run(
@@ -94,5 +94,7 @@ def test_a_viewer_sees_and_changes_nothing(desk: Desk) -> None:
         timeout=120,
         check=False,
     )
-    assert push.returncode != 0 and "vera is viewer of production, and this takes contributor" in push.stderr
+    assert (
+        push.returncode != 0 and "vera has the role viewer on production, but this requires contributor" in push.stderr
+    )
     assert clone.there() == there

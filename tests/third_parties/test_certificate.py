@@ -67,7 +67,7 @@ def alerts() -> list[dict[str, Any]]:
 
 
 def test_without_a_provider_it_is_refused(settings: dict[str, Any]) -> None:
-    with pytest.raises(PlaybookError, match=r"With grid_acme: .*acme_dns_provider"):
+    with pytest.raises(PlaybookError, match=r"invalid settings for grid_acme: .*acme_dns_provider"):
         converged(settings | {"acme_dns_provider": ""})
 
 
@@ -78,7 +78,7 @@ def test_a_converge_orders_it(settings: dict[str, Any]) -> None:
         "active",
         "enabled",
     ]
-    assert "good until" in trivet("grid", "certificate", "--env", LAB).stdout
+    assert "valid until" in trivet("grid", "certificate", "--env", LAB).stdout
     assert converged(settings) == [] and alerts() == []
 
 
