@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Provider aws through its playbooks and the modules of amazon.aws, against the EC2 API of moto's server."""
+"""Test the aws provider, its playbooks and the amazon.aws modules against moto's EC2 server."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ ACCOUNT = {
 
 @pytest.fixture(scope="module")
 def recording(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """The file in which moto keeps every request that it gets."""
+    """Yield the file in which moto records every request."""
     path = tmp_path_factory.mktemp("moto") / "requests"
     with pytest.MonkeyPatch.context() as patch:
         # moto reads it when the recorder is first imported.
@@ -68,22 +68,24 @@ def ec2(endpoint: str) -> Any:
 
 
 class Cloud:
-    """An environment of three instances, and what was done to reach them."""
+    """An environment of three instances. Records the provider's progress lines and its waits for SSH."""
 
     def __init__(self, ec2: Any, environment: Environment) -> None:
         self.ec2 = ec2
         self.environment = environment
         self.waited: list[tuple[str, str]] = []
-        self.said: list[str] = []
+        self.progress: list[str] = []
 
     def provider(self) -> AwsProvider:
         return AwsProvider(
-            self.environment, self.said.append, lambda _environment, node: self.waited.append((node.name, node.address))
+            self.environment,
+            self.progress.append,
+            lambda _environment, node: self.waited.append((node.name, node.address)),
         )
 
     def instances(self, name: str) -> list[dict[str, Any]]:
-        answer = self.ec2.describe_instances(Filters=[{"Name": "tag:Name", "Values": [name]}])
-        return [one for reservation in answer["Reservations"] for one in reservation["Instances"]]
+        response = self.ec2.describe_instances(Filters=[{"Name": "tag:Name", "Values": [name]}])
+        return [one for reservation in response["Reservations"] for one in reservation["Instances"]]
 
     def instance(self, name: str) -> tuple[str, str]:
         (one,) = self.instances(name)
@@ -99,7 +101,7 @@ def cloud(ec2: Any, endpoint: str, request: pytest.FixtureRequest) -> Cloud:
     nodes = []
     for number in (1, 2, 3):
         tags = [{"Key": "Name", "Value": f"{name}-{number}"}, {"Key": "trivet-environment", "Value": name}]
-        made = ec2.run_instances(
+        instance = ec2.run_instances(
             ImageId=image,
             InstanceType="c6i.large",
             MinCount=1,
@@ -107,7 +109,7 @@ def cloud(ec2: Any, endpoint: str, request: pytest.FixtureRequest) -> Cloud:
             SubnetId=subnet,
             TagSpecifications=[{"ResourceType": "instance", "Tags": tags}],
         )["Instances"][0]
-        nodes.append(Node(f"{name}-{number}", number, made["PrivateIpAddress"]))
+        nodes.append(Node(f"{name}-{number}", number, instance["PrivateIpAddress"]))
     variables = {
         "trivet_provider": "aws",
         "trivet_aws_region": REGION,
@@ -129,8 +131,8 @@ def cloud(ec2: Any, endpoint: str, request: pytest.FixtureRequest) -> Cloud:
     return Cloud(ec2, environment)
 
 
-def asked(recording: Path) -> set[str]:
-    """The actions of EC2 that modules of Ansible have asked for so far, as IAM names them."""
+def requested_actions(recording: Path) -> set[str]:
+    """Return the IAM names of the EC2 actions that Ansible modules have requested so far."""
     actions = set()
     for line in recording.read_text().splitlines():
         request = json.loads(line)
@@ -141,14 +143,14 @@ def asked(recording: Path) -> set[str]:
     return actions
 
 
-def allowed() -> set[str]:
-    """The actions in the policy of the manual."""
+def allowed_actions() -> set[str]:
+    """Return the actions that the documented IAM policy allows."""
     policy = (Path(__file__).parents[2] / "docs" / "examples" / "aws-policy.json").read_text()
     lists = [statement["Action"] for statement in json.loads(policy)["Statement"]]
     return {action for one in lists for action in ([one] if isinstance(one, str) else one)}
 
 
-def test_the_policy_of_the_runbook_is_what_the_modules_ask_for(cloud: Cloud, recording: Path) -> None:
+def test_documented_policy_matches_the_requested_actions(cloud: Cloud, recording: Path) -> None:
     provider = cloud.provider()
     name = f"{cloud.environment.name}-web-1"
     node = new_node(cloud.environment, name, provider.create(name, "6"))
@@ -156,11 +158,11 @@ def test_the_policy_of_the_runbook_is_what_the_modules_ask_for(cloud: Cloud, rec
     provider.resize(node, "12")
     provider.start(node)
     provider.delete(node)
-    # RunInstances takes the tags with it, for which IAM wants CreateTags.
-    assert asked(recording) | {"ec2:CreateTags"} == allowed()
+    # RunInstances sets the tags, for which IAM requires CreateTags.
+    assert requested_actions(recording) | {"ec2:CreateTags"} == allowed_actions()
 
 
-def test_one_of_three_is_stopped_resized_and_started_and_no_other(cloud: Cloud) -> None:
+def test_stops_resizes_and_starts_only_the_given_instance(cloud: Cloud) -> None:
     provider = cloud.provider()
     first, second, third = cloud.environment.nodes
     provider.check(second)
@@ -172,7 +174,7 @@ def test_one_of_three_is_stopped_resized_and_started_and_no_other(cloud: Cloud) 
     provider.start(second)
     assert cloud.instance(second.name) == ("running", "c6i.xlarge")
     provider.start(second)
-    # It has the type: left alone, although it runs.
+    # It already has the type, so the resize does nothing although it is running.
     provider.resize(second, "12")
     assert cloud.instance(second.name) == ("running", "c6i.xlarge")
     assert cloud.waited == [(second.name, second.address)] * 2
@@ -189,20 +191,20 @@ def test_a_running_instance_is_not_resized(cloud: Cloud) -> None:
     assert cloud.instance(node.name) == ("running", "c6i.large")
 
 
-def test_a_web_node_is_made_once_and_removed_once(cloud: Cloud) -> None:
+def test_create_and_delete_are_idempotent(cloud: Cloud) -> None:
     provider = cloud.provider()
     name = f"{cloud.environment.name}-web-1"
     address = provider.create(name, "6")
-    (made,) = cloud.instances(name)
-    assert made["PrivateIpAddress"] == address
-    assert made["KeyName"] == "operator"
-    disks = cloud.ec2.describe_volumes(VolumeIds=[disk["Ebs"]["VolumeId"] for disk in made["BlockDeviceMappings"]])
+    (instance,) = cloud.instances(name)
+    assert instance["PrivateIpAddress"] == address
+    assert instance["KeyName"] == "operator"
+    disks = cloud.ec2.describe_volumes(VolumeIds=[disk["Ebs"]["VolumeId"] for disk in instance["BlockDeviceMappings"]])
     assert [disk["Size"] for disk in disks["Volumes"]] == [40]
-    assert made["MetadataOptions"]["HttpTokens"] == "required"
-    assert {"Key": "trivet-environment", "Value": cloud.environment.name} in made["Tags"]
-    cloud.ec2.stop_instances(InstanceIds=[made["InstanceId"]])
+    assert instance["MetadataOptions"]["HttpTokens"] == "required"
+    assert {"Key": "trivet-environment", "Value": cloud.environment.name} in instance["Tags"]
+    cloud.ec2.stop_instances(InstanceIds=[instance["InstanceId"]])
     assert provider.create(name, "6") == address
-    assert [one["InstanceId"] for one in cloud.instances(name)] == [made["InstanceId"]]
+    assert [one["InstanceId"] for one in cloud.instances(name)] == [instance["InstanceId"]]
     assert cloud.instance(name) == ("running", "c6i.large")
     assert cloud.waited == [(name, address)] * 2
     with pytest.raises(TrivetError, match="already exists: i-"):
@@ -214,12 +216,12 @@ def test_a_web_node_is_made_once_and_removed_once(cloud: Cloud) -> None:
     assert all(cloud.instance(node.name)[0] == "running" for node in cloud.environment.nodes)
 
 
-def test_what_is_not_the_node_is_not_touched(cloud: Cloud) -> None:
+def test_refuses_an_instance_with_another_address(cloud: Cloud) -> None:
     node = cloud.environment.nodes[0]
-    stranger = replace(node, address="198.51.100.1")
-    for act in (cloud.provider().check, cloud.provider().stop, cloud.provider().delete):
+    mismatched = replace(node, address="198.51.100.1")
+    for action in (cloud.provider().check, cloud.provider().stop, cloud.provider().delete):
         with pytest.raises(InputError, match=f"is not {node.name}: its address is {node.address}.*198.51.100.1"):
-            act(stranger)
+            action(mismatched)
     assert cloud.instance(node.name)[0] == "running"
 
 
@@ -234,7 +236,7 @@ def test_an_instance_of_another_environment_is_not_terminated(cloud: Cloud) -> N
     cloud.provider().check(named)
 
 
-def test_an_instance_that_is_not_there_or_twice_there_is_refused(cloud: Cloud) -> None:
+def test_refuses_a_missing_or_ambiguous_instance(cloud: Cloud) -> None:
     first, second, _ = cloud.environment.nodes
     with pytest.raises(InputError, match="check gone: there is no instance with the tags Name=gone"):
         cloud.provider().check(replace(first, name="gone"))
@@ -255,7 +257,7 @@ def test_a_type_outside_the_map_is_refused(cloud: Cloud) -> None:
         cloud.provider().resize(node, "12")
 
 
-def test_missing_credentials_are_said_with_what_to_do(cloud: Cloud, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_credentials_error_has_a_next_command(cloud: Cloud, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("AWS_ACCESS_KEY_ID")
     monkeypatch.delenv("AWS_SECRET_ACCESS_KEY")
     with pytest.raises(TrivetError, match="Unable to locate credentials") as raised:
@@ -263,12 +265,12 @@ def test_missing_credentials_are_said_with_what_to_do(cloud: Cloud, monkeypatch:
     assert "aws configure" in str(raised.value.next_command)
 
 
-FIT = {
+RESIZABLE = {
     "root_device_type": "ebs",
     "instance_type": "c6i.large",
     "network_interfaces": [{"association": {"public_ip": "203.0.113.7", "ip_owner_id": "123456789012"}}],
 }
-LENT = [{"association": {"public_ip": "203.0.113.7", "ip_owner_id": "amazon"}}]
+EPHEMERAL_ADDRESS = [{"association": {"public_ip": "203.0.113.7", "ip_owner_id": "amazon"}}]
 
 
 @pytest.mark.parametrize(
@@ -278,12 +280,12 @@ LENT = [{"association": {"public_ip": "203.0.113.7", "ip_owner_id": "amazon"}}]
         ({"root_device_type": "instance-store"}, "its root disk is an instance store"),
         ({"instance_lifecycle": "spot"}, "it is a spot instance"),
         ({"instance_type": "t4g.large"}, "its type t4g.large is not in trivet_aws_instance_types"),
-        ({"network_interfaces": LENT}, "SSH connects to 203.0.113.7, which is not an Elastic IP"),
+        ({"network_interfaces": EPHEMERAL_ADDRESS}, "SSH connects to 203.0.113.7, which is not an Elastic IP"),
     ],
 )
-def test_what_would_not_come_back_is_unfit(change: dict[str, Any], reason: str | None) -> None:
+def test_resize_blockers(change: dict[str, Any], reason: str | None) -> None:
     node = Node("node-1", 1, "10.0.0.1", {"ansible_host": "203.0.113.7"})
-    reasons = resize_blockers(FIT | change, node, DEFAULT_INSTANCE_TYPES)
+    reasons = resize_blockers(RESIZABLE | change, node, DEFAULT_INSTANCE_TYPES)
     assert len(reasons) == (reason is not None)
     assert reason is None or reasons[0].startswith(reason)
 
@@ -311,13 +313,13 @@ def shop(variables: dict[str, Any]) -> Environment:
         ({"trivet_aws_region": REGION, "trivet_aws_security_groups": "sg-1"}, "a list of security group ids"),
     ],
 )
-def test_bad_settings_are_refused_before_anything_is_asked(variables: dict[str, Any], complaint: str) -> None:
+def test_refuses_invalid_settings_before_any_request(variables: dict[str, Any], complaint: str) -> None:
     with pytest.raises(InputError, match="inventories/shop: ") as raised:
         provider_for(shop(variables))
     assert complaint in raised.value.message
 
 
-def test_an_instance_that_could_not_be_made_is_refused_before(cloud: Cloud) -> None:
+def test_check_create_refuses_a_fixed_address_or_missing_image(cloud: Cloud) -> None:
     provider = cloud.provider()
     provider.check_create("web-1", "6")
     with pytest.raises(InputError, match="but EC2 chooses the address of a new instance"):
@@ -328,13 +330,13 @@ def test_an_instance_that_could_not_be_made_is_refused_before(cloud: Cloud) -> N
     assert cloud.instances("web-1") == []
 
 
-def test_a_machine_is_not_made_without_an_image() -> None:
+def test_machine_settings_require_an_image() -> None:
     settings = AwsSettings(environment="shop", region=REGION)
     with pytest.raises(InputError, match="trivet_aws_image is not set"):
         settings.machine("6")
 
 
-def test_a_missing_collection_is_told_with_what_to_install(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_collection_error_has_the_install_command(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(aws, "COLLECTION", "amazon.nowhere")
     with pytest.raises(InputError, match="needs the collection amazon") as raised:
         AwsProvider(shop({}))

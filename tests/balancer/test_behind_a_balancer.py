@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three nodes behind a load balancer that checks as slowly as a cloud's, under load: `bin/test balancer`."""
+"""Three nodes under load, behind a load balancer with health checks as slow as a cloud's: `bin/test balancer`."""
 
 from __future__ import annotations
 
@@ -31,8 +31,8 @@ print(*(line.split(",")[17] for line in ask.makefile() if line.startswith("port_
 """
 
 
-def used(lab: Environment) -> int:
-    """How many nodes the balancer itself says that it uses, by the port with the fewest."""
+def nodes_up(lab: Environment) -> int:
+    """Return how many nodes the balancer reports as up, on the port that has the fewest."""
     states = incus("exec", f"{lab.label}-balancer", "--", "python3", "-c", STATES).splitlines()
     count = len(lab.nodes)
     return min(sum(state.startswith("UP") for state in port) for port in (states[:count], states[count:]))
@@ -41,12 +41,12 @@ def used(lab: Environment) -> int:
 def until(condition: Callable[[], object], seconds: float) -> None:
     end = time.monotonic() + seconds
     while not condition():
-        assert time.monotonic() < end, f"not within {seconds} s"
+        assert time.monotonic() < end, f"timed out after {seconds} s"
         time.sleep(2)
 
 
 def under_load(lab: Environment, work: Callable[[], object]) -> ProbeReport:
-    """Do something while the probe asks the balancer; each order is there."""
+    """Run ``work`` while the probe sends requests to the balancer, and assert that no order is lost."""
     report, _ = measured(lab, RATE, lambda _listener: work())
     assert report.urls == (f"http://{lab.public_addresses[0]}",)
     assert report.orders and report.orders.verified and report.orders.found == report.orders.acknowledged > 0
@@ -54,15 +54,15 @@ def under_load(lab: Environment, work: Callable[[], object]) -> ProbeReport:
 
 
 @pytest.fixture(scope="module")
-def made() -> str:
+def lab_name() -> str:
     return converged("balanced", "--balancer").name
 
 
 @pytest.fixture
-def lab(made: str) -> Environment:
-    """The lab, healthy and with all nodes in the balancer."""
-    environment = load_environment(made)
-    until(lambda: used(environment) == 3 and healthy(made), 600)
+def lab(lab_name: str) -> Environment:
+    """Return the lab once it is healthy and the balancer uses all nodes."""
+    environment = load_environment(lab_name)
+    until(lambda: nodes_up(environment) == 3 and healthy(lab_name), 600)
     return environment
 
 
@@ -82,12 +82,12 @@ def test_a_second_converge_changes_nothing_and_another_mode_is_refused(lab: Envi
 
 
 @pytest.mark.piece(number=2)
-def test_three_nodes_are_rotated_and_the_balancer_always_has_two(lab: Environment) -> None:
+def test_rollout_keeps_two_nodes_in_the_balancer(lab: Environment) -> None:
     counts = []
 
     def work() -> None:
         run = Run("upscale", lab.label, "--size", SIZE if lab.size != SIZE else "6", "--yes")
-        until(lambda: counts.append(used(lab)) or run.process.poll() is not None, 2400)
+        until(lambda: counts.append(nodes_up(lab)) or run.process.poll() is not None, 2400)
         assert run.ended() == 0, run.error
 
     report = under_load(lab, work)
@@ -98,7 +98,7 @@ def test_three_nodes_are_rotated_and_the_balancer_always_has_two(lab: Environmen
     assert (min(counts), counts[-1]) == (2, 3)
 
 
-def test_a_dead_node_costs_customers_no_longer_than_is_promised(lab: Environment) -> None:
+def test_dead_node_outage_stays_within_the_documented_limit(lab: Environment) -> None:
     assert lab.balancer
     promised, dead = lab.balancer.checks.dead_seconds, lab.nodes[1].name
 
@@ -106,37 +106,37 @@ def test_a_dead_node_costs_customers_no_longer_than_is_promised(lab: Environment
         incus("stop", "--force", dead)
         try:
             time.sleep(promised + 30)
-            assert used(lab) == 2
+            assert nodes_up(lab) == 2
         finally:
             incus("start", dead)
-        until(lambda: used(lab) == 3 and healthy(lab.label), 600)
+        until(lambda: nodes_up(lab) == 3 and healthy(lab.label), 600)
 
     report = under_load(lab, work)
     failing = [second.second for second in report.timeline if second.failures]
-    seen = failing[-1] - failing[0] + 1
-    figures = {"dead_seconds": seen, "promised_seconds": promised, "dead_failed": report.total.failures}
+    outage_seconds = failing[-1] - failing[0] + 1
+    figures = {"dead_seconds": outage_seconds, "promised_seconds": promised, "dead_failed": report.total.failures}
     print(figures, report.total.requests)
     save_results(ResultKind.BALANCER, figures)
-    assert seen <= promised
+    assert outage_seconds <= promised
 
 
 @pytest.mark.piece(number=3)
-def test_a_node_is_replaced_while_customers_go_on(lab: Environment) -> None:
+def test_replacing_a_node_fails_no_request(lab: Environment) -> None:
     def work() -> None:
         trivet("node", "replace", lab.label, "--node", lab.nodes[2].name, "--yes", timeout=2400)
-        assert used(lab) == 3
+        assert nodes_up(lab) == 3
 
     report = under_load(lab, work)
     assert report.total.failures == 0, report.failures
 
 
 @pytest.mark.piece(number=3)
-def test_a_web_node_comes_and_goes_and_finds_the_shop_by_the_balancer(lab: Environment) -> None:
+def test_web_node_scales_out_and_in_and_reaches_the_shop_through_the_balancer(lab: Environment) -> None:
     def work() -> None:
         trivet("web", "scale-out", lab.label, "--web", "1", "--yes", timeout=1800)
         (web,) = load_environment(lab.label).web_nodes
-        asked = on(web.name, f"curl -sS -o /dev/null -w '%{{http_code}} %{{remote_ip}}' https://{lab.domain}/ -k")
-        assert asked == f"200 {lab.public_addresses[0]}"
+        response = on(web.name, f"curl -sS -o /dev/null -w '%{{http_code}} %{{remote_ip}}' https://{lab.domain}/ -k")
+        assert response == f"200 {lab.public_addresses[0]}"
         trivet("web", "scale-in", lab.label, "--web", "1", "--yes")
 
     report = under_load(lab, work)

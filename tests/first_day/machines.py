@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes of a lab as clouds give machines: no login of root, sources of apt by a file, a shell that says hello."""
+"""Make lab nodes resemble cloud machines: no root login, apt mirrors in a file, and a shell that prints a greeting."""
 
 from __future__ import annotations
 
@@ -30,26 +30,22 @@ systemctl restart ssh
 
 
 def run(*words: str, given: str = "") -> str:
-    """What a command says. It must end well."""
-    done = subprocess.run(words, input=given, capture_output=True, text=True, timeout=900)
-    assert done.returncode == 0, f"{words}: {done.stdout}{done.stderr}"
-    return done.stdout
+    """Run a command, require success, and return its output."""
+    result = subprocess.run(words, input=given, capture_output=True, text=True, timeout=900)
+    assert result.returncode == 0, f"{words}: {result.stdout}{result.stderr}"
+    return result.stdout
 
 
 def make_fresh(node: str, password: str = "") -> None:
-    """Have a node of a lab be what a cloud gives.
-
-    Args:
-        password: what its sudo asks for; nothing where it is empty.
-    """
+    """Make a lab node resemble a new cloud machine. Its sudo requires ``password``, unless that is empty."""
     run("incus", "exec", node, "--", "bash", "-s", "--", password, given=FRESH)
 
 
 def configuration_of_ssh(folder: Path, key: Path, places: Iterable[tuple[str, str]]) -> Path:
-    """A configuration of OpenSSH as an operator has it, who has logged in to these places before.
+    """Write the OpenSSH configuration of an operator who has logged in to these nodes before.
 
     Args:
-        places: node of the lab and the address by which SSH reaches it.
+        places: Pairs of a lab node's name and its SSH address.
     """
     known = folder / "known_hosts"
     lines = []

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three fresh machines behind a bastion, whose sudo asks for a password: `bin/test first-day`, in a quarter of an hour.
+"""Three new machines behind a bastion, with a sudo password: `bin/test first-day`, about 15 minutes.
 
-The lab is the one that TRIVET_FIRST_DAY_LAB names, by default ``first-day``; it is made anew, and taken down.
+TRIVET_FIRST_DAY_LAB names the lab (default ``first-day``). It is recreated, and removed at the end.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from trivet.paths import shop_directory
 
 PASSWORD = "open sesame"
 FIREWALL = "apt-get --quiet=2 update && apt-get --quiet=2 --yes install nftables >/dev/null"
-# Until converge writes the firewall: the machines' network lets the bastion in, and nobody else.
+# Stands in for a cloud firewall: SSH from the lab host is rejected, so only the bastion can connect.
 ONLY_THE_BASTION = """
 nft -f - <<RULES
 table inet cloud {{
@@ -29,7 +29,7 @@ table inet cloud {{
 }}
 RULES
 """
-# What docs/how-to/providers.md asks for.
+# A command provider, as docs/how-to/providers.md specifies it.
 MACHINES = """\
 #!/bin/sh
 set -eu
@@ -64,45 +64,45 @@ def lab() -> Iterator[LabState]:
 
 @pytest.fixture(scope="module")
 def inventory(lab: LabState, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """What `trivet init` writes, with the password of sudo in it."""
+    """Return the inventory that `trivet init` writes, with the sudo password added."""
     folder = tmp_path_factory.mktemp("own")
     bastion = lab.machines[-1]
     machines = [(node.name, node.address) for node in lab.machines]
     configuration = configuration_of_ssh(folder, lab.ssh_key, machines)
-    own = folder / lab.name
-    places = [word for node in lab.nodes for word in ("--node", node.address)]
+    directory = folder / lab.name
+    nodes = [word for node in lab.nodes for word in ("--node", node.address)]
     gateways = [word for address in lab.gateways for word in ("--gateway", address)]
     login = ("--user", LOGIN, "--port", PORT, "--jump", f"{LOGIN}@{bastion.address}:{PORT}")
-    further = ("--shop", "demo", "--domain", "shop.example", "--search-packages", "/var/cache/trivet/search")
-    run("trivet", "init", str(own), *login, *places, *gateways, *further)
-    settings = own / "group_vars" / "all" / "environment.yml"
-    # An operator has it in ~/.ssh/config, which is not this test's.
+    options = ("--shop", "demo", "--domain", "shop.example", "--search-packages", "/var/cache/trivet/search")
+    run("trivet", "init", str(directory), *login, *nodes, *gateways, *options)
+    settings = directory / "group_vars" / "all" / "environment.yml"
+    # An operator would have this in ~/.ssh/config, which the test must not change.
     text = settings.read_text().replace('"-J ', f'"-F {configuration} -J ')
     program = folder / "machines"
     program.write_text(MACHINES)
     program.chmod(0o755)
     text += f"trivet_provider_command: {program}\n"
     settings.write_text(f"{text}files_brick_on_root_filesystem: true\nansible_become_password: {PASSWORD}\n")
-    return own
+    return directory
 
 
-def test_nobody_but_the_bastion_reaches_them(lab: LabState) -> None:
-    words = ["ssh", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=no", "-p", PORT, "-i", str(lab.ssh_key)]
-    said = subprocess.run([*words, f"{LOGIN}@{lab.nodes[0].address}", "true"], capture_output=True, text=True)
-    assert said.returncode == 255 and "refused" in said.stderr
+def test_nodes_refuse_direct_ssh(lab: LabState) -> None:
+    command = ["ssh", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=no", "-p", PORT, "-i", str(lab.ssh_key)]
+    result = subprocess.run([*command, f"{LOGIN}@{lab.nodes[0].address}", "true"], capture_output=True, text=True)
+    assert result.returncode == 255 and "refused" in result.stderr
 
 
-def test_the_doctor_finds_nothing_that_stops_a_converge(inventory: Path) -> None:
-    found = json.loads(run("trivet", "doctor", str(inventory), "--json"))
-    assert [problem for problem in found["problems"] if problem["stops"]] == []
+def test_doctor_finds_no_blocking_problem(inventory: Path) -> None:
+    report = json.loads(run("trivet", "doctor", str(inventory), "--json"))
+    assert [problem for problem in report["problems"] if problem["stops"]] == []
 
 
-def test_they_become_a_healthy_cluster(inventory: Path) -> None:
+def test_converge_creates_a_healthy_cluster(inventory: Path) -> None:
     run("trivet", "converge", str(inventory))
     assert json.loads(run("trivet", "status", str(inventory), "--json"))["state"] == "healthy"
 
 
-def test_what_streams_goes_through_bastion_and_sudo(inventory: Path, tmp_path: Path) -> None:
+def test_streaming_commands_work_through_bastion_and_sudo(inventory: Path, tmp_path: Path) -> None:
     run("trivet", "deploy", str(inventory), str(shop_directory()), "--yes")
     assert run("trivet", "ssh", str(inventory), "--", "sh", "-c", "whoami; cat", given="typed\n").endswith(
         "store\ntyped\n"
@@ -113,8 +113,8 @@ def test_what_streams_goes_through_bastion_and_sudo(inventory: Path, tmp_path: P
     assert gzip.decompress(dump.read_bytes()).decode().rstrip().splitlines()[-1].startswith("-- Dump completed")
 
 
-def test_they_are_made_larger_beside_customers(inventory: Path) -> None:
-    # It ends well only when the probe saw no failure.
+def test_upscale_under_load(inventory: Path) -> None:
+    # The command fails if the probe sees a failed request.
     print(run("trivet", "upscale", str(inventory), "--size", "6", "--yes", "--probe", "25"))
     cpus = run("trivet", "ssh", str(inventory), "--machine", "--", "nproc").split()
     assert cpus[-1] == "2"

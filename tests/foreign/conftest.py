@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A lab of one node for an application that is no shop: `bin/test foreign`.
+"""A one-node lab for an application that is not a shop: `bin/test foreign`.
 
-The lab is the one that TRIVET_FOREIGN_LAB names, by default ``wiki``; it is created if missing. Its
-inventory is `tests/foreign/inventory`, as an operator writes one.
+TRIVET_FOREIGN_LAB names the lab (default ``wiki``), which is created from `tests/foreign/inventory` if missing.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ from trivet.paths import collection_root
 
 @pytest.fixture(scope="session")
 def lab() -> LabState:
-    """The lab, converged."""
+    """Return the converged lab."""
     name = os.environ.get("TRIVET_FOREIGN_LAB", "wiki")
     inventory = collection_root() / "tests" / "foreign" / "inventory"
     trivet("lab", "up", name, "--like", str(inventory), timeout=1800)
@@ -38,23 +37,23 @@ def environment(lab: LabState) -> Environment:
 
 @pytest.fixture(scope="session")
 def project(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The wiki's project, to be changed from release to release."""
+    """Return a copy of the wiki's project, which the tests change between releases."""
     source = collection_root() / "tests" / "applications" / "wiki"
     return Path(shutil.copytree(source, tmp_path_factory.mktemp("project") / "wiki"))
 
 
 @pytest.fixture(scope="session")
 def visitor(lab: LabState, environment: Environment) -> Wiki:
-    """Somebody without an account."""
+    """Return an anonymous client."""
     return Wiki(lab.gateways[0], environment.description.domain)
 
 
 @pytest.fixture(scope="session")
 def author(lab: LabState, environment: Environment) -> Wiki:
-    """The administrator, logged in once: his session lasts from release to release."""
+    """Return the administrator's client. It logs in once, so its session must survive deploys."""
     secrets = on(lab.nodes[0].name, "cat /srv/shared/private/secrets.php")
-    found = re.search(r"'admin_password' => '([0-9a-f]+)'", secrets)
-    assert found is not None
+    match = re.search(r"'admin_password' => '([0-9a-f]+)'", secrets)
+    assert match is not None
     wiki = Wiki(lab.gateways[0], environment.description.domain)
-    wiki.log_in("Admin", found[1])
+    wiki.log_in("Admin", match[1])
     return wiki

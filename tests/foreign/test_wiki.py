@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""MediaWiki goes live, works, and gets new releases under load, with and without a change of its tables.
+"""Deploy MediaWiki, use it, and deploy new releases under load, with and without a schema change.
 
-Nothing in it knows Trivet or Magento. The tests stand on one another, in their order.
+The application has no code for Trivet or Magento. The tests run in order and depend on each other.
 """
 
 from __future__ import annotations
@@ -26,12 +26,12 @@ from trivet.probe import ProbeReport
 from trivet.results import ResultKind, save_results
 
 RATE = 4.0
-"""Requests per second: a page of MediaWiki costs the only core of the node a tenth of a second."""
+"""Requests per second. A MediaWiki page takes 0.1 s of the node's only core."""
 INDEX_SECONDS = 20.0
 JOB_SECONDS = 180.0
 HEALTHY_SECONDS = 120.0
 NEW_TABLES = ("abuse_filter", "abuse_filter_action", "abuse_filter_history", "abuse_filter_log")
-"""Of the extension that the third release brings."""
+"""Created by the extension that the third release enables."""
 
 
 def edit(path: Path, before: str, after: str) -> None:
@@ -41,12 +41,15 @@ def edit(path: Path, before: str, after: str) -> None:
 
 
 def deploy(environment: Environment, project: Path, listener: Callable[[Any], None] = print) -> DeployReport:
-    described = environment.description
-    with Deploys(described, listener) as deploys, build_and_plan(described, deploys, Source(project), print) as made:
-        return deploys.apply(made.plan, made.composed, made.release)
+    description = environment.description
+    with (
+        Deploys(description, listener) as deploys,
+        build_and_plan(description, deploys, Source(project), print) as prepared,
+    ):
+        return deploys.apply(prepared.plan, prepared.composed, prepared.release)
 
 
-def back(environment: Environment, listener: Callable[[Any], None]) -> DeployReport:
+def roll_back(environment: Environment, listener: Callable[[Any], None]) -> DeployReport:
     with Deploys(environment.description, listener) as deploys:
         return deploys.rollback()
 
@@ -54,67 +57,67 @@ def back(environment: Environment, listener: Callable[[Any], None]) -> DeployRep
 def under_load(
     environment: Environment, what: str, work: Callable[[Callable[[Any], None]], DeployReport]
 ) -> tuple[ProbeReport, DeployReport]:
-    """Change the release with the probe beside it, and lose no request."""
-    report, done = measured(environment.description, RATE, work, patience=DEPLOY_TIMEOUT_SECONDS, listener=print)
-    save_results(ResultKind.CHANGE, {"what": what, "held_seconds": done.held_seconds, **summarize_probe(report)})
+    """Change the release while the probe runs, and assert that no request fails."""
+    report, result = measured(environment.description, RATE, work, patience=DEPLOY_TIMEOUT_SECONDS, listener=print)
+    save_results(ResultKind.CHANGE, {"what": what, "held_seconds": result.held_seconds, **summarize_probe(report)})
     assert report.total.failures == 0, report.failures
     assert report.total.requests > 0
-    return report, done
+    return report, result
 
 
-def asked(lab: LabState, query: str) -> str:
-    """What the database of the wiki answers."""
+def sql(lab: LabState, query: str) -> str:
+    """Run a query in the wiki's database and return its output."""
     return on(lab.nodes[0].name, f"mariadb --skip-column-names wiki --execute {json.dumps(query)}").strip()
 
 
 def eventually(seconds: float, holds: Callable[[], bool]) -> None:
     deadline = time.monotonic() + seconds
     while not holds():
-        assert time.monotonic() < deadline, f"not within {seconds:.0f} s"
+        assert time.monotonic() < deadline, f"timed out after {seconds:.0f} s"
         time.sleep(2)
 
 
-def test_the_first_deploy_installs_it(environment: Environment, lab: LabState, project: Path, visitor: Wiki) -> None:
+def test_first_deploy_installs_the_wiki(environment: Environment, lab: LabState, project: Path, visitor: Wiki) -> None:
     deploy(environment, project)
     assert "MediaWiki has been installed." in visitor.page()
-    assert asked(lab, "SELECT ul_value FROM updatelog WHERE ul_key = 'wiki-schema'").startswith("MediaWiki 1.39.")
+    assert sql(lab, "SELECT ul_value FROM updatelog WHERE ul_key = 'wiki-schema'").startswith("MediaWiki 1.39.")
     engines = "SELECT DISTINCT engine FROM information_schema.tables WHERE table_schema = 'wiki'"
-    assert asked(lab, engines) == "InnoDB"
+    assert sql(lab, engines) == "InnoDB"
     eventually(HEALTHY_SECONDS, lambda: healthy(lab.name))
 
 
 def test_a_page_is_written_read_and_found(visitor: Wiki) -> None:
-    words = f"Written at {time.time()} with an umlaut: ä."
-    visitor.edit("A new page", words)
-    assert visitor.text("A new page") == words
-    assert words in visitor.page("A new page")
-    # Its words are in the index once the visitor has had his answer.
-    eventually(INDEX_SECONDS, lambda: "A new page" in visitor.found("umlaut"))
+    text = f"Written at {time.time()} with an umlaut: ä."
+    visitor.edit("A new page", text)
+    assert visitor.text("A new page") == text
+    assert text in visitor.page("A new page")
+    # MediaWiki updates the search index after it has sent the response.
+    eventually(INDEX_SECONDS, lambda: "A new page" in visitor.search("umlaut"))
 
 
-def test_a_file_is_brought_and_read(author: Wiki, visitor: Wiki, lab: LabState) -> None:
+def test_uploaded_file_and_thumbnail_are_served(author: Wiki, visitor: Wiki, lab: LabState) -> None:
     content = picture(600, 40 + time.time_ns() % 100)
     name = f"Colours-{time.time_ns()}.png"
     author.upload(name, content)
-    whole, smaller = visitor.addresses(name, 200)
-    assert visitor.get(whole) == (200, content)
-    status, made = visitor.get(smaller)
-    assert status == 200 and made.startswith(b"\x89PNG") and made != content
+    original, thumbnail_url = visitor.addresses(name, 200)
+    assert visitor.get(original) == (200, content)
+    status, thumbnail = visitor.get(thumbnail_url)
+    assert status == 200 and thumbnail.startswith(b"\x89PNG") and thumbnail != content
     assert on(lab.nodes[0].name, f"find /srv/shared/images -name {name} -type f").strip()
 
 
-def test_a_job_is_done_by_the_cron(visitor: Wiki, lab: LabState) -> None:
-    """What uses a template gets the template's category by a job, since no visitor's request does jobs."""
-    began = int(time.time())
-    mark = f"Mark {began}"
-    # In this order: of two changes of a template in use, a second apart, MediaWiki may do the first alone.
+def test_cron_runs_jobs(visitor: Wiki, lab: LabState) -> None:
+    """Pages that use a template get its category through a job, and web requests run no jobs."""
+    started = int(time.time())
+    mark = f"Mark {started}"
+    # The order matters: if a template in use changes twice within a second, MediaWiki may process only the first.
     visitor.edit(f"Template:{mark}", "Nothing yet.")
     visitor.edit(f"User of {mark}", f"{{{{{mark}}}}}")
     assert visitor.members(mark) == []
     visitor.edit(f"Template:{mark}", f"Marked. [[Category:{mark}]]")
     eventually(JOB_SECONDS, lambda: f"User of {mark}" in visitor.members(mark))
-    said = on(lab.nodes[0].name, f"journalctl --output cat --identifier trivet-cron --since @{began}")
-    assert "refreshLinks" in said, said
+    log = on(lab.nodes[0].name, f"journalctl --output cat --identifier trivet-cron --since @{started}")
+    assert "refreshLinks" in log, log
 
 
 @pytest.mark.parametrize(
@@ -136,13 +139,13 @@ def test_a_job_is_done_by_the_cron(visitor: Wiki, lab: LabState) -> None:
         "/vendor/composer/installed.json",
     ],
 )
-def test_code_is_neither_run_nor_sent(visitor: Wiki, path: str) -> None:
+def test_source_files_are_neither_run_nor_served(visitor: Wiki, path: str) -> None:
     status, body = visitor.get(path)
     assert status in (403, 404), (path, status, body[:200])
 
 
-def test_a_script_among_the_files_is_not_run(visitor: Wiki, lab: LabState) -> None:
-    """Even one that got past MediaWiki."""
+def test_script_in_uploads_is_not_run(visitor: Wiki, lab: LabState) -> None:
+    """This holds even for a file that bypassed MediaWiki's upload checks."""
     node = lab.nodes[0].name
     for name in ("attack.php", "attack.PHP", "attack.phtml", "attack.html"):
         on(node, f"echo '<?php echo 6*7;' >/srv/shared/images/{name}")
@@ -152,40 +155,42 @@ def test_a_script_among_the_files_is_not_run(visitor: Wiki, lab: LabState) -> No
         on(node, f"rm /srv/shared/images/{name}")
 
 
-def test_a_release_of_the_same_tables_holds_nobody(
+def test_deploy_without_schema_change_holds_no_request(
     environment: Environment, project: Path, visitor: Wiki, author: Wiki
 ) -> None:
     assert "Second wiki" not in visitor.page()
     edit(project / "LocalSettings.php", "$wgSitename = 'Wiki';", "$wgSitename = 'Second wiki';")
-    _, done = under_load(environment, "release of a wiki", partial(deploy, environment, project))
-    assert done.held_seconds is None
+    _, result = under_load(environment, "release of a wiki", partial(deploy, environment, project))
+    assert result.held_seconds is None
     assert "Second wiki" in visitor.page()
     assert author.name() == "Admin"
 
 
-def test_a_release_with_other_tables_holds_and_loses_nobody(
+def test_deploy_with_schema_change_holds_requests_and_fails_none(
     environment: Environment, project: Path, lab: LabState, visitor: Wiki, author: Wiki
 ) -> None:
     tables = (
         "SELECT COUNT(*) FROM information_schema.tables WHERE table_schema = 'wiki' AND table_name = 'abuse_filter'"
     )
-    assert asked(lab, tables) == "0"
+    assert sql(lab, tables) == "0"
     edit(project / "extensions.php", "['Cite',", "['AbuseFilter', 'Cite',")
-    report, done = under_load(environment, "release of a wiki with other tables", partial(deploy, environment, project))
-    assert done.held_seconds is not None
+    report, result = under_load(
+        environment, "release of a wiki with other tables", partial(deploy, environment, project)
+    )
+    assert result.held_seconds is not None
     longest = max(phase.latency_ms.maximum for phase in report.phases.values()) / 1000
-    assert longest <= done.held_seconds + 5.0
-    assert asked(lab, tables) == "1"
-    assert "AbuseFilter" in asked(lab, "SELECT ul_value FROM updatelog WHERE ul_key = 'wiki-schema'")
+    assert longest <= result.held_seconds + 5.0
+    assert sql(lab, tables) == "1"
+    assert "AbuseFilter" in sql(lab, "SELECT ul_value FROM updatelog WHERE ul_key = 'wiki-schema'")
     assert "Abuse filter" in visitor.page("Special:AbuseFilter")
     assert author.name() == "Admin"
     eventually(HEALTHY_SECONDS, lambda: healthy(lab.name))
 
 
-def test_the_way_back_loses_nobody(environment: Environment, lab: LabState, visitor: Wiki, author: Wiki) -> None:
-    """The tables stay as they are; the release before does not know the new ones."""
-    _, done = under_load(environment, "way back of a wiki", partial(back, environment))
-    assert done.held_seconds is None
+def test_rollback_fails_no_request(environment: Environment, lab: LabState, visitor: Wiki, author: Wiki) -> None:
+    """The new tables remain; the previous release ignores them."""
+    _, result = under_load(environment, "way back of a wiki", partial(roll_back, environment))
+    assert result.held_seconds is None
     assert visitor.get("/wiki/Special:AbuseFilter")[0] == 404
     assert "Second wiki" in visitor.page()
     assert author.name() == "Admin"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The fake project over HTTP on this machine: token, limit of calls, pages, and the faults that a test asks for."""
+"""Serve the fake project over local HTTP, with token checks, a rate limit, pagination and injected faults."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ from tests.hetzner.project import KINDS, Project, Refused
 TOKEN, READING_TOKEN = "T0ken" * 12 + "rw00", "T0ken" * 12 + "ro00"
 CALLS_AN_HOUR = 3600
 CUT = "cut"
-"""A fault: the connection ends without an answer."""
+"""A fault that closes the connection without a response."""
 
 
 @dataclass(frozen=True)
 class Call:
-    """One that was made; ``line`` is method and path, such as ``POST /servers``."""
+    """A recorded request. ``line`` is the method and path, such as ``POST /servers``."""
 
     line: str
     body: Data
@@ -37,11 +37,11 @@ class Call:
 
 @dataclass
 class Fault:
-    """An error for the next calls whose line matches.
+    """An error to return for the next requests whose line matches ``pattern``.
 
     Attributes:
-        done: the call has its effect all the same.
-        every: only each so manieth call gets it.
+        done: The request takes effect despite the error.
+        every: Only every nth matching request fails.
     """
 
     pattern: str
@@ -60,11 +60,11 @@ class Fault:
 
 
 class Api:
-    """Answers one call at a time.
+    """The fake API. It handles one request at a time.
 
     Attributes:
-        calls_left: of the limit; one comes back each second.
-        after_call: is called with each.
+        calls_left: Remaining requests of the rate limit; one is added each second.
+        after_call: Called after each request.
     """
 
     def __init__(self, ground: Ground, now: Callable[[], float] = time.time) -> None:
@@ -78,11 +78,11 @@ class Api:
         self._counted = now()
 
     def changes(self) -> list[str]:
-        """The calls that were meant to change something."""
+        """Return the lines of all requests other than GET."""
         return [call.line for call in self.calls if not call.line.startswith("GET")]
 
     def answer(self, method: str, target: str, token: str, body: Data) -> tuple[int, str, Data]:
-        """Status, text and headers; status 0 for no answer."""
+        """Return the status, body and headers. Status 0 means no response."""
         url = urlsplit(target)
         line = f"{method} {url.path.removeprefix('/v1')}"
         self.project.tick()
@@ -159,7 +159,7 @@ def _page(kind: str, things: list[Data], query: dict[str, list[str]]) -> Data:
 
 @contextmanager
 def served(api: Api, port: int = 0) -> Iterator[Api]:
-    """While it lasts, the API answers at its ``endpoint``."""
+    """Serve the API at its ``endpoint`` for the duration of the context."""
 
     class Handler(BaseHTTPRequestHandler):
         def handle_call(self) -> None:
@@ -176,7 +176,7 @@ def served(api: Api, port: int = 0) -> Iterator[Api]:
         do_GET = do_POST = do_DELETE = handle_call
 
         def log_message(self, *_words: Any) -> None:
-            """The API keeps its calls itself."""
+            """Log nothing: the API records its requests itself."""
 
     with HTTPServer(("127.0.0.1", port), Handler) as server:
         api.endpoint = f"http://127.0.0.1:{server.server_port}/v1"

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The fake of Hetzner on containers, and an operator's command line beside it.
+"""The Hetzner fake backed by containers, and a command line that uses it.
 
-The lab is the one that TRIVET_HETZNER_LAB names, by default ``hetzner``. With TRIVET_HETZNER_KEEP=1 it stays, with the
-project and the inventory: a later run takes it up, and ``-k`` chooses where.
+TRIVET_HETZNER_LAB names the lab (default ``hetzner``). TRIVET_HETZNER_KEEP=1 keeps the lab, the project and the
+inventory, so that a later run can continue at the test that ``-k`` selects.
 """
 
 from __future__ import annotations
@@ -23,12 +23,12 @@ import pytest
 from tests.hetzner.api import TOKEN, Api, served
 from tests.hetzner.containers import Containers
 
-LONGEST_SECONDS = 3000
+TIMEOUT_SECONDS = 3000
 
 
 @dataclass(frozen=True)
 class Operator:
-    """Works in a folder of the lab, and knows no other API than the fake."""
+    """Runs commands in a directory of the lab, against the fake API only."""
 
     api: Api
     ground: Containers
@@ -38,17 +38,17 @@ class Operator:
         return self.ground.lab.directory / "operator"
 
     def start(self, line: str) -> subprocess.Popen[str]:
-        """A command with ``--json``, whose standard input has the token. What it says goes to ``said.jsonl``."""
+        """Start a command with ``--json`` and the token on standard input. Its output goes to ``output.jsonl``."""
         self.home.mkdir(exist_ok=True)
         variables = {f"XDG_{name}_HOME": str(self.home / name.lower()) for name in ("CONFIG", "STATE")}
         variables |= {"HCLOUD_ENDPOINT": self.api.endpoint, "no_proxy": f"127.0.0.1,{os.environ.get('no_proxy', '')}"}
-        with (self.home / "said.jsonl").open("w") as said:
+        with (self.home / "output.jsonl").open("w") as output:
             process = subprocess.Popen(
                 [str(Path(sys.executable).with_name("trivet")), *line.split(), "--json"],
                 cwd=self.home,
                 env=os.environ | variables,
                 stdin=subprocess.PIPE,
-                stdout=said,
+                stdout=output,
                 stderr=subprocess.STDOUT,
                 text=True,
             )
@@ -58,18 +58,18 @@ class Operator:
         return process
 
     def ended(self, process: subprocess.Popen[str], code: int = 0) -> str:
-        """All that a command said."""
+        """Wait for a command, check its exit code, and return its output."""
         try:
-            process.wait(LONGEST_SECONDS)
+            process.wait(TIMEOUT_SECONDS)
         finally:
             process.kill()
-        said = (self.home / "said.jsonl").read_text()
-        assert process.returncode == code, said[-4000:]
-        assert TOKEN not in said
-        return said
+        output = (self.home / "output.jsonl").read_text()
+        assert process.returncode == code, output[-4000:]
+        assert TOKEN not in output
+        return output
 
     def run(self, line: str, code: int = 0) -> list[dict[str, Any]]:
-        """The JSON lines of a command; another line is ``{"error": line}``."""
+        """Run a command and return its JSON lines. Any other line becomes ``{"error": line}``."""
         lines = self.ended(self.start(line), code).splitlines()
         return [json.loads(line) if line.startswith("{") else {"error": line} for line in lines]
 
@@ -78,15 +78,15 @@ class Operator:
 def operator() -> Iterator[Operator]:
     ground = Containers(os.environ.get("TRIVET_HETZNER_LAB", "hetzner"))
     api, port = Api(ground), 0
-    kept = ground.lab.directory / "project.pickle"
-    if kept.exists():
-        port, api.project.last_id, api.project.things = pickle.loads(kept.read_bytes())
+    saved = ground.lab.directory / "project.pickle"
+    if saved.exists():
+        port, api.project.last_id, api.project.things = pickle.loads(saved.read_bytes())
     try:
         with served(api, port):
             yield Operator(api, ground)
     finally:
         if os.environ.get("TRIVET_HETZNER_KEEP"):
             api.project.tick()
-            kept.write_bytes(pickle.dumps((urlsplit(api.endpoint).port, api.project.last_id, api.project.things)))
+            saved.write_bytes(pickle.dumps((urlsplit(api.endpoint).port, api.project.last_id, api.project.things)))
         else:
             ground.take_down()

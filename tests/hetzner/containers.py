@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The fake's things for real: servers are containers, volumes loop devices, the balancer is HAProxy.
+"""A real backend for the fake: servers are containers, volumes are loop devices, and the balancer is HAProxy.
 
-As at Hetzner a server has a public interface, which the firewall closes, and a private one whose address has no
-neighbours (/32) and an MTU of 1450. Each network is a lab without nodes, so that no other lab takes its addresses.
+As at Hetzner, a server has a firewalled public interface, and a private one with a /32 address and an MTU of 1450.
+Each network is registered as a lab without nodes, so that no other lab takes its addresses.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ iface {interface} inet static
   mtu 1450
   up ip route add {network} dev {interface}
 """
-# systemd mounts no device of /etc/fstab in a container.
+# In a container, systemd does not mount the devices in /etc/fstab.
 MOUNTS = """\
 [Unit]
 DefaultDependencies=no
@@ -42,19 +42,19 @@ Type=oneshot
 RemainAfterExit=yes
 ExecStart=mount --all
 """
-# As cloud-init does: the image has none.
+# The image has no host keys; generate them as cloud-init does.
 HOST_KEYS = "[Service]\nExecStartPre=\nExecStartPre=ssh-keygen -A\n"
 STATISTICS = f"""
 import socket
-asked = socket.socket(socket.AF_UNIX)
-asked.connect("{gateway.HAPROXY_SOCKET.default}")
-asked.sendall(b"show stat\\n")
-print(asked.makefile().read())
+admin = socket.socket(socket.AF_UNIX)
+admin.connect("{gateway.HAPROXY_SOCKET.default}")
+admin.sendall(b"show stat\\n")
+print(admin.makefile().read())
 """
 
 
 class Containers(Ground):
-    """Of a lab on this machine. One that stands is taken as it is."""
+    """A backend in a local lab. An existing lab is reused."""
 
     action_seconds = 0.5
 
@@ -66,14 +66,14 @@ class Containers(Ground):
         self._table = f"trivet_{name.replace('-', '_')}"
         self._balancing = threading.Lock()
         self._healthy: set[tuple[int, str]] = set()
-        self._next_look = 0.0
+        self._next_check = 0.0
         package_cache.start(self.lab.host_address)
         if not self.lab.ssh_key.exists():
             self.lab.ssh_key.parent.mkdir()
             run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(self.lab.ssh_key)])
 
     def left(self) -> list[str]:
-        """Containers and volumes that there are."""
+        """Return the remaining containers and volumes."""
         containers = [name for name, instance in instances.list_instances().items() if instance.grid == self.lab.name]
         return containers + [file.name for file in self.lab.directory.glob("*.volume")]
 
@@ -88,7 +88,7 @@ class Containers(Ground):
         Lab(self.private.name).down()
 
     def instance(self, thing: Data) -> str:
-        """The container of a server, or of the balancer."""
+        """Return the container name of a server or of the balancer."""
         return balancer_of(self.lab).name if "targets" in thing else f"{self.lab.name}-{thing['id']}"
 
     def begin(self, work: Callable[[], None]) -> None:
@@ -110,7 +110,7 @@ class Containers(Ground):
         _push(name, "/root/.ssh/authorized_keys", "".join(f"{key}\n" for key in keys))
         ports = [rule["port"] for firewall in firewalls for rule in firewall["rules"] if rule["protocol"] == "tcp"]
         if firewalls:
-            # This machine is all the Internet that the public network has.
+            # On the public network, this host stands in for the Internet.
             rule = f"ip daddr {address} ct state new tcp dport != {{ {', '.join(ports)} }} reject"
             chain = f"chain output {{ type filter hook output priority 0; {rule}; }}"
             run(["nft", "-f", "-"], stdin=f"table ip {self._table} {{\n{chain}\n}}\n")
@@ -119,7 +119,7 @@ class Containers(Ground):
         instances.delete(self.instance(server))
 
     def start(self, server: Data) -> None:
-        # A cloud says that a server runs when it has power, whether or not SSH answers by then.
+        # A cloud reports a server as running once it is powered on, even if SSH is not up yet.
         name = self.instance(server)
         if instances.list_instances()[name].state != "Running":
             run(["incus", "start", name], timeout=300)
@@ -167,7 +167,7 @@ class Containers(Ground):
             health_page=check["http"]["path"],
         )
         with self._balancing:
-            # Hetzner routes its networks. On a bridge a new server's address would lead to the old card for 8 s.
+            # Hetzner routes its networks. On a bridge, a new server's address would resolve to the old MAC for 8 s.
             run_unchecked(
                 ["incus", "exec", balancer_of(self.lab).name, "--", "ip", "neighbour", "flush", "dev", INTERFACE]
             )
@@ -177,16 +177,16 @@ class Containers(Ground):
         instances.delete(self.instance(balancer))
 
     def is_healthy(self, port: int, address: str) -> bool:
-        """As it was some seconds ago: no call of the API waits for a container."""
-        if time.monotonic() > self._next_look:
-            self._next_look = time.monotonic() + 15
+        """Return the cached health, so that no API request waits for a container."""
+        if time.monotonic() > self._next_check:
+            self._next_check = time.monotonic() + 15
             self.begin(self.healthy_targets)
         return (port, address) in self._healthy
 
     def healthy_targets(self) -> set[tuple[int, str]]:
-        """The ports of the balancer with the addresses that it sends to now."""
-        said = run_unchecked(["incus", "exec", balancer_of(self.lab).name, "--", "python3", "-c", STATISTICS]).stdout
-        rows = [line.split(",") for line in said.splitlines() if line.startswith("port_")]
+        """Return the pairs of balancer port and target address that are up."""
+        output = run_unchecked(["incus", "exec", balancer_of(self.lab).name, "--", "python3", "-c", STATISTICS]).stdout
+        rows = [line.split(",") for line in output.splitlines() if line.startswith("port_")]
         self._healthy = {(int(row[0].removeprefix("port_")), row[1]) for row in rows if row[17] == "UP"}
         return self._healthy
 

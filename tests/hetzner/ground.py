@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the fake's servers, volumes and balancer are made of: here of nothing. ``containers.py`` has real ones."""
+"""The no-op backend of the fake's servers, volumes and balancer. ``containers.py`` has a real one."""
 
 from __future__ import annotations
 
@@ -9,14 +9,14 @@ from tests.hetzner.offer import Data
 
 
 class Ground:
-    """Does the work of actions. Each method gets things as the API shows them."""
+    """Carries out actions. Methods receive resources in the API's format."""
 
     public = "203.0.113"
-    """Where public addresses begin: those of documentations, to which no test connects."""
+    """Prefix of public addresses: a documentation range, to which no test connects."""
     action_seconds = 2.0
 
     def begin(self, work: Callable[[], None]) -> None:
-        """Have work done, now or beside the API."""
+        """Run ``work``. A subclass may run it in the background."""
         work()
 
     def make_server(self, server: Data, keys: list[str], firewalls: list[Data]) -> None: ...
@@ -32,5 +32,5 @@ class Ground:
     def remove_balancer(self, balancer: Data) -> None: ...
 
     def is_healthy(self, port: int, address: str) -> bool:
-        """Whether the balancer sends what comes to a port to a target."""
+        """Return whether the balancer forwards a port to a target."""
         return True

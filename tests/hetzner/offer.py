@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the fake of Hetzner sells, in the shapes of the API. The prices are made up."""
+"""The catalog of the Hetzner fake, in the API's format. The prices are fictional."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ TYPES = (
     ("ccx33", "x86", "dedicated", 8, 32, 240, "80", "fsn1 ash"),
     ("ccx43", "x86", "dedicated", 16, 64, 360, "160", "fsn1 ash"),
     ("ccx53", "x86", "dedicated", 32, 128, 600, "320", "fsn1 ash"),
-    # For containers on a small machine. They fit no size, so only an inventory can name them.
+    # For containers on a small host. They match no size, so an inventory must name them explicitly.
     ("small", "x86", "shared", 1, 2, 40, "1", "fsn1"),
     ("larger", "x86", "shared", 2, 3.5, 80, "2", "fsn1"),
 )

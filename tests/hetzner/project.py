@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A fake of one project of Hetzner Cloud: its things, their rules, and actions that take their time.
+"""A fake Hetzner Cloud project: resources, their constraints, and asynchronous actions.
 
-It follows the API's OpenAPI description of February 2026, and hcloud 2.27 for what has changed since: no data centers,
-no ``deprecated`` of types and images, an action for the end of a balancer. It takes no field that Trivet does not send.
+It follows the OpenAPI description of February 2026, and hcloud 2.27 for later changes: no data centers, no
+``deprecated`` on types and images, an action for deleting a balancer. It rejects fields that Trivet does not send.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ LABEL = re.compile(r"([a-zA-Z0-9]([\w.-]{0,61}[a-zA-Z0-9])?)?")
 
 
 class Refused(Exception):
-    """An error of the API."""
+    """An API error."""
 
     def __init__(self, code: str, message: str = "") -> None:
         self.status = STATUS.get(code, 422)
@@ -50,7 +50,7 @@ class Refused(Exception):
 
 @dataclass
 class Pending:
-    """What is under way. Without an action the API does not show it."""
+    """An operation in progress. The API shows it only if it has an action."""
 
     command: str
     action: Data | None
@@ -67,13 +67,13 @@ def fields(body: Data, needed: str, optional: str = "") -> None:
 
 
 class Project:
-    """The state. A method ``post_KIND``, ``delete_KIND`` or ``KIND_ACTION`` is a call of the API.
+    """The project's state. Methods named ``post_KIND``, ``delete_KIND`` or ``KIND_ACTION`` handle API requests.
 
     Attributes:
-        hanging: commands of actions that do not end while they are in it; ``halt`` is a machine that shuts down.
-        failing: commands of actions that end with an error.
-        sticking: volumes stay attached to a server that is gone.
-        sold: what cannot be made, only looked at.
+        hanging: Commands whose actions do not finish while listed here; ``halt`` is a machine's shutdown.
+        failing: Commands whose actions end with an error.
+        sticking: Volumes stay attached to a deleted server.
+        sold: The read-only catalog.
     """
 
     def __init__(self, ground: Ground, now: Callable[[], float]) -> None:
@@ -90,11 +90,11 @@ class Project:
         self._pending: list[Pending] = []
 
     def names(self) -> dict[str, list[str]]:
-        """Of all that there is."""
+        """Return the names of all resources, by kind."""
         return {kind: sorted(thing["name"] for thing in self.things[kind]) for kind in KINDS if self.things[kind]}
 
     def get(self, kind: str, key: Any) -> Data:
-        """By id or name."""
+        """Return a resource by id or name."""
         for thing in {**self.things, **self.sold}[kind]:
             if str(key) in (str(thing["id"]), thing.get("name")):
                 return thing
@@ -105,7 +105,7 @@ class Project:
             place["available"] = False
 
     def tick(self) -> None:
-        """End what is due."""
+        """Finish the operations that are due."""
         for pending in list(self._pending):
             if pending.worked and pending.due <= self._now() and pending.command not in self.hanging:
                 self._pending.remove(pending)
@@ -130,7 +130,7 @@ class Project:
         work: Callable[[], object] = lambda: None,
         then: Callable[[], object] = lambda: None,
     ) -> Any:
-        """Begin an action of things, by their types; of none, something that the API does not show."""
+        """Start an action on the resources in ``of``, keyed by type. With none, the API does not show it."""
         action = None
         if of:
             resources = [{"id": thing["id"], "type": kind} for kind, thing in of.items()]
@@ -165,7 +165,7 @@ class Project:
         return thing
 
     def _public_address(self) -> str:
-        """The lowest that is free, so that one which was given back is soon somebody else's."""
+        """Return the lowest free address, so that a released one is reused soon."""
         taken = {one["ip"] for one in self.things["primary_ips"]}
         return next(ip for host in range(101, 250) if (ip := f"{self.ground.public}.{host}") not in taken)
 
@@ -269,9 +269,9 @@ class Project:
         return {"server": server, "action": action, "next_actions": [], "root_password": None if keys else "mailed"}
 
     def delete_servers(self, server: Data) -> Data:
-        """It is gone from the list at once; what it had comes loose some seconds after its action."""
+        """Unlist the server at once, but release its resources only some seconds after the action ends."""
 
-        def let_go() -> None:
+        def release() -> None:
             for address in [one for one in self.things["primary_ips"] if one["assignee_id"] == server["id"]]:
                 address |= {"assignee_id": None, "assignee_type": "unassigned"}
             for volume in self.things["volumes"]:
@@ -286,7 +286,7 @@ class Project:
                 for one in self.things["primary_ips"]
                 if one["assignee_id"] != server["id"] or not one["auto_delete"]
             ]
-            self._act("let_go", {}, then=let_go)
+            self._act("let_go", {}, then=release)
 
         self._leave("servers", server)
         for balancer in self.things["load_balancers"]:
@@ -309,7 +309,7 @@ class Project:
         }
 
     def servers_shutdown(self, server: Data, _body: Data) -> Data:
-        """Its action says only that the machine was asked."""
+        """The action reports only that the shutdown was requested."""
         if server["status"] == "running":
             server["status"] = "stopping"
             self._act("halt", {}, lambda: self.ground.stop(server), lambda: server.update(status="off"))
@@ -380,7 +380,7 @@ class Project:
 
         return {"action": self._act("detach_volume", {"volume": volume}, then=detached)}
 
-    # What costs nothing, and addresses
+    # Addresses and free resources
 
     def post_primary_ips(self, body: Data) -> Data:
         fields(body, "name type location", "labels auto_delete assignee_type")
@@ -443,7 +443,7 @@ class Project:
         return {"ssh_key": self._new("ssh_keys", body, public_key=body["public_key"], fingerprint=fingerprint)}
 
     def delete_ssh_keys(self, _key: Data) -> None:
-        """Servers keep it."""
+        """Do nothing: servers keep the key."""
 
     # Load balancers
 
@@ -502,7 +502,7 @@ class Project:
         return self._changed("update_service", balancer)
 
     def look_at_targets(self) -> None:
-        """Have every balancer say what its checks have found."""
+        """Update the health status of every balancer's targets."""
         for balancer in self.things["load_balancers"]:
             for target in balancer["targets"]:
                 address = self._address_of(target)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""From a token to a shop under load, enlarged, one machine replaced, and gone again: `bin/test hetzner`.
+"""Provision a shop, upscale it and replace a machine under load, then destroy it: `bin/test hetzner`.
 
-The tests follow one another. All the while the API fails now and then, before or after it has done what was asked.
+The tests run in order. The API fails intermittently throughout, before or after a request takes effect.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ def await_health(operator: Operator) -> None:
     assert operator.run("status shop")[0]["state"] == "healthy"
 
 
-def assert_nobody_failed(what: str, events: list[dict[str, Any]]) -> None:
+def assert_no_request_failed(what: str, events: list[dict[str, Any]]) -> None:
     [report] = [event for event in events if event.get("event") == "probe report"]
     print(f"{what}: {report['total']}; orders: {report.get('orders')}")
     assert report["total"]["requests"] > 200 and report["total"]["failures"] == 0
@@ -62,7 +62,7 @@ def assert_brick_on_volume(operator: Operator, node: str) -> None:
 
 
 @pytest.mark.every_piece
-def test_ctrl_c_leaves_an_inventory_that_knows_what_is_made(operator: Operator) -> None:
+def test_ctrl_c_leaves_a_resumable_inventory(operator: Operator) -> None:
     shop = f"--shop demo --domain shop.example --search-packages {SEARCH_DIRECTORY}"
     place = f"--location fsn1 --network {operator.ground.private.subnet} --volume-gb 10"
     process = operator.start(f"init shop --provider hetzner {place} {shop} --yes")
@@ -72,29 +72,29 @@ def test_ctrl_c_leaves_an_inventory_that_knows_what_is_made(operator: Operator) 
             process.send_signal(signal.SIGINT)
 
     operator.api.after_call = interrupt
-    said = operator.ended(process, 130)
+    output = operator.ended(process, 130)
     operator.api.after_call = lambda call: None
-    assert said.index('"monthly"') < said.index("creating the") and "end billing: trivet destroy shop" in said
+    assert output.index('"monthly"') < output.index("creating the") and "end billing: trivet destroy shop" in output
     assert operator.api.project.names() == {"networks": ["shop"], "load_balancers": ["shop"]}
     settings = operator.home / "shop" / "group_vars" / "all" / "environment.yml"
     settings.write_text(re.sub("trivet_hetzner_server_types: .*", FOR_A_SMALL_MACHINE, settings.read_text()))
 
 
 @pytest.mark.every_piece
-def test_a_second_run_ends_with_a_shop(operator: Operator) -> None:
+def test_second_run_completes_the_shop(operator: Operator) -> None:
     operator.api.calls_left = -5
     [address] = operator.run("init shop --provider hetzner --yes")[-1]["addresses"]
     assert {429, 500} < {call.status for call in operator.api.calls}
     names = operator.api.project.names()
     assert names["servers"] == names["volumes"] == names["primary_ips"] == NODES
     assert address == operator.ground.lab.address(5)
-    customer = http.client.HTTPConnection(address, timeout=30)
-    customer.request("GET", "/", headers={"Host": "shop.example"})
-    assert customer.getresponse().status == 200
+    client = http.client.HTTPConnection(address, timeout=30)
+    client.request("GET", "/", headers={"Host": "shop.example"})
+    assert client.getresponse().status == 200
     await_health(operator)
 
 
-def test_the_nodes_are_closed_and_have_no_token(operator: Operator) -> None:
+def test_nodes_are_firewalled_and_have_no_token(operator: Operator) -> None:
     for node in NODES:
         assert_brick_on_volume(operator, node)
         public = operator.api.project.get("servers", node)["public_net"]["ipv4"]["ip"]
@@ -105,16 +105,16 @@ def test_the_nodes_are_closed_and_have_no_token(operator: Operator) -> None:
     assert [problem for problem in operator.run("doctor shop")[0]["problems"] if problem["stops"]] == []
 
 
-def test_it_is_enlarged_under_load_while_a_resize_hangs(operator: Operator) -> None:
+def test_upscale_under_load_survives_a_hanging_resize(operator: Operator) -> None:
     project = operator.api.project
     project.hanging.add("change_server_type")
 
-    def let_go_later(call: Call) -> None:
+    def unblock_later(call: Call) -> None:
         if call.line.endswith("change_type"):
             threading.Timer(HANGS_SECONDS, project.hanging.clear).start()
 
-    operator.api.after_call = let_go_later
-    assert_nobody_failed("upscale", operator.run(f"upscale shop --size 12 --yes {PROBE}"))
+    operator.api.after_call = unblock_later
+    assert_no_request_failed("upscale", operator.run(f"upscale shop --size 12 --yes {PROBE}"))
     operator.api.after_call = lambda call: None
     for node in NODES:
         assert (on(operator, node, "nproc"), project.get("servers", node)["primary_disk_size"]) == ("2", 40)
@@ -122,7 +122,7 @@ def test_it_is_enlarged_under_load_while_a_resize_hangs(operator: Operator) -> N
 
 
 @pytest.mark.piece(number=2)
-def test_a_machine_is_replaced_under_load_while_its_volume_sticks(operator: Operator) -> None:
+def test_replace_under_load_resumes_after_a_failed_detach(operator: Operator) -> None:
     project = operator.api.project
     await_health(operator)
     on(operator, "shop-1", "echo kept >/srv/shared/before-the-replacement")
@@ -130,40 +130,40 @@ def test_a_machine_is_replaced_under_load_while_its_volume_sticks(operator: Oper
     old_type = old["server_type"]["name"]
     project.sticking = True
     project.failing.add("detach_volume")
-    # Every one of its detachments must be seen to fail.
+    # No injected fault may hide a failed detach action.
     faults, operator.api.faults = operator.api.faults, []
     halted = operator.run(f"node replace shop --node shop-2 --yes {PROBE}", 2)
     assert "cannot detach the volume shop-2" in str(halted)
-    assert_nobody_failed("replace, until it halts", halted)
+    assert_no_request_failed("replace, until it halts", halted)
     project.failing.clear()
     operator.api.faults = faults
-    assert_nobody_failed("replace, resumed", operator.run(f"rollout resume shop {PROBE}"))
+    assert_no_request_failed("replace, resumed", operator.run(f"rollout resume shop {PROBE}"))
     project.sticking = False
     new = project.get("servers", "shop-2")
     assert new["id"] != old["id"] and new["public_net"]["ipv4"] == old["public_net"]["ipv4"]
-    assert new["server_type"]["name"] == old_type, "an upscale has written its size down"
+    assert new["server_type"]["name"] == old_type, "the upscale must have recorded the new size"
     assert_brick_on_volume(operator, "shop-2")
     assert on(operator, "shop-2", "cat /srv/glusterfs/shared/brick/before-the-replacement") == "kept"
     assert (443, new["private_net"][0]["ip"]) in operator.ground.healthy_targets()
 
 
 @pytest.mark.piece(number=3)
-def test_a_web_node_comes_and_goes(operator: Operator) -> None:
+def test_web_node_scales_out_and_in(operator: Operator) -> None:
     await_health(operator)
     before = operator.api.project.names()
-    assert_nobody_failed("scale-out", operator.run(f"web scale-out shop --web 1 --size 6 --yes {PROBE}"))
+    assert_no_request_failed("scale-out", operator.run(f"web scale-out shop --web 1 --size 6 --yes {PROBE}"))
     assert len(operator.api.project.names()["servers"]) == 4
     operator.run("web scale-in shop --web 1 --yes")
     assert operator.api.project.names() == before
 
 
 @pytest.mark.every_piece
-def test_it_goes_without_a_leftover(operator: Operator) -> None:
+def test_destroy_leaves_no_resources(operator: Operator) -> None:
     assert len(operator.run("destroy shop --plan")[0]["things"]) == 14
     operator.run("destroy shop --confirm shop")
     assert operator.api.project.names() == {}
     deadline = time.monotonic() + 60
-    # The answer with the last action may have been lost.
+    # The response with the last action may have been lost.
     while operator.ground.left() and time.monotonic() < deadline:
         time.sleep(1)
     assert operator.ground.left() == []

@@ -57,7 +57,7 @@ class Result:
         return " ".join(f"{self.stdout} {self.stderr}".split())
 
     def event(self, kind: str) -> dict[str, Any]:
-        """The last JSON line of a kind."""
+        """Return the last JSON event of a kind."""
         events = [json.loads(line) for line in self.stdout.splitlines()]
         return [event for event in events if event.get("event") == kind][-1]
 
@@ -76,13 +76,13 @@ def trivet(*arguments: str | Path, succeeds: bool | None = True, stdin: str = ""
 def wait_for(condition: Callable[[], object], seconds: float, what: str) -> None:
     deadline = time.monotonic() + seconds
     while not condition():
-        assert time.monotonic() < deadline, f"waited {seconds} s for {what}"
+        assert time.monotonic() < deadline, f"timed out after {seconds} s waiting for {what}"
         time.sleep(3)
 
 
 @dataclass(frozen=True)
 class Response:
-    """Of the shop."""
+    """An HTTP response of the shop."""
 
     status: int
     headers: Message
@@ -123,7 +123,7 @@ class ShopLab:
         return trivet("ssh", self.name, "--", *command).stdout
 
     def sql(self, statement: str) -> list[str]:
-        """The rows of a statement, without their heading."""
+        """Run a statement and return its rows, without the header."""
         return trivet("db", "sql", self.name, statement).stdout.splitlines()[1:]
 
     def request(
@@ -215,7 +215,7 @@ def _runs_on_local_php(directory: Path) -> bool:
 
 
 def _local_repository(stack: ExitStack) -> dict[str, Any]:
-    """Always on the same port, which a kept lab has in its apt sources."""
+    """Serve the package repository on a fixed port, because a kept lab has that port in its apt sources."""
     try:
         return stack.enter_context(package_repository.serve(package_repository.PORT))
     except OSError as error:

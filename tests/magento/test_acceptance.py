@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The Magento that TRIVET_MAGENTO names, on three nodes. It is built twice: at first, and for the data patch."""
+"""Test the Magento in TRIVET_MAGENTO on three nodes. It is built twice: to install it, and for the data patch."""
 
 from __future__ import annotations
 
@@ -74,7 +74,7 @@ def root_of(repository: Path) -> Path:
 
 @pytest.fixture(scope="module")
 def lab(project: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopLab]:
-    """With the shop installed."""
+    """Yield a lab with the shop installed."""
     with shop_lab("magento", project, EnvironmentKind.PRODUCTION, tmp_path_factory.mktemp("inventory")) as lab:
         if lab.is_live():
             for number in range(1, count(lab, "patch") + 1):
@@ -101,7 +101,7 @@ def admin(lab: ShopLab) -> dict[str, str]:
 
 
 def table(lab: ShopLab) -> str:
-    """With the shop's table prefix."""
+    """Return the name of the test's table, with the shop's table prefix."""
     return lab.sql(f"SHOW TABLES LIKE '%{TABLE}'")[0]
 
 
@@ -110,7 +110,7 @@ def count(lab: ShopLab, kind: str) -> int:
 
 
 def add_schema_change(lab: ShopLab, number: int) -> None:
-    """A column, and a patch that fills it. They are numbered, because a kept lab has those of earlier runs."""
+    """Add a column and a patch that fills it. They are numbered, because a kept lab has those of earlier runs."""
     module = root_of(lab.project) / MODULE
     column = f'<column xsi:type="varchar" name="note_{number}" length="64" nullable="true" comment="Note"/>'
     edit(module / "etc/db_schema.xml", "<!-- further columns -->", f"{column}\n        <!-- further columns -->")
@@ -126,7 +126,7 @@ def change_template(lab: ShopLab) -> str:
 
 
 def markers(lab: ShopLab) -> set[str]:
-    """What the home page shows at each gateway address."""
+    """Return the markers that the home page shows at the gateway addresses."""
     return {re.findall(r"trivet-marker-\w+", lab.request("/", gateway=gateway).text)[0] for gateway in GATEWAYS}
 
 
@@ -207,7 +207,7 @@ def test_static_files_are_served(lab: ShopLab) -> None:
 def test_a_missing_product_image_is_resized_on_request(lab: ShopLab, products: list[SampleProduct]) -> None:
     path = re.findall(rf"/media/catalog/product/cache/[\w/]+/{products[0].sku}\w*\.png", search(lab, "Trivet"))[0]
     lab.run("rm", "--force", f"pub{path}")
-    # The query keeps the page cache out of it.
+    # The query string bypasses the page cache.
     image = lab.request(f"{path}?{uuid.uuid4().hex}")
     # Magento responds to a failure with its placeholder, which is a JPEG.
     assert image.status == 200 and image.body.startswith(b"\x89PNG"), image.body[:100]

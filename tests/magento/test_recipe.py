@@ -40,14 +40,14 @@ def styles(lab: ShopLab) -> str:
 
 
 def recorded(lab: ShopLab, change: Callable[[], Result]) -> tuple[Result, list[str]]:
-    """The result of a change, and the expensive commands that it ran outside the build."""
+    """Run a change. Return its result and the expensive commands that it ran outside the build."""
     before = len(page(lab)["calls"])
     result = change()
     return result, [call for call in page(lab)["calls"][before:] if call in (INSTALL, UPGRADE, IMPORT, STATIC)]
 
 
 def root_sql(lab: ShopLab, statement: str) -> list[str]:
-    """Works while no release is active."""
+    """Run a statement as root, which also works while no release is active."""
     node = lab.state.nodes[0].name
     query = "SELECT table_schema FROM information_schema.tables WHERE table_name = 'core_config_data'"
     return on(node, f'mariadb -N "$(mariadb -Ne "{query}")" -e "{statement}"').splitlines()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An archive of Solr, laid out like Apache's."""
+"""Provide a Solr archive with the layout of Apache's."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ SHA256 = "fcf4ba0f47e6280fb4e3df6047e718cb3fd4f04ecc6bf5be920d0df272e3cccc"
 
 
 def archive() -> Path:
-    """The file that TRIVET_SOLR_ARCHIVE names, else conda-forge's build, which is repacked once."""
+    """Return the file that TRIVET_SOLR_ARCHIVE names, or else conda-forge's build, repacked and cached."""
     if given := os.environ.get("TRIVET_SOLR_ARCHIVE"):
         return Path(given)
     file = CACHE_DIRECTORY / "test-solr" / f"solr-{VERSION.default}-{SHA256[:12]}.tgz"

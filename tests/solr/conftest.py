@@ -27,17 +27,17 @@ def program(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @contextmanager
 def running(program: Path, home: Path) -> Iterator[str]:
-    """The address of a server on 127.0.0.1."""
+    """Run a server on 127.0.0.1 and yield its URL."""
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]
-    own = {"SOLR_HOME": str(home), "SOLR_PORT": str(port), "SOLR_LOGS_DIR": f"{home}-logs", "SOLR_HEAP": "256m"}
+    settings = {"SOLR_HOME": str(home), "SOLR_PORT": str(port), "SOLR_LOGS_DIR": f"{home}-logs", "SOLR_HEAP": "256m"}
     command = [str(program / "bin/solr"), "start", "-f", "--force"]
-    variables = {**os.environ, **solr.ENVIRONMENT, **own, "GC_TUNE": "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"}
+    variables = {**os.environ, **solr.ENVIRONMENT, **settings, "GC_TUNE": "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"}
     with subprocess.Popen(command, env=variables, stdout=subprocess.DEVNULL) as server:
         try:
             url, end = f"http://127.0.0.1:{port}", time.monotonic() + 300
             while not cores.has_started(url, cores.count_cores(home)):
-                assert server.poll() is None and time.monotonic() < end, "Solr does not start"
+                assert server.poll() is None and time.monotonic() < end, "Solr did not start"
                 time.sleep(0.5)
             yield url
         finally:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Cores of a project in a real Solr: made, changed, refused, and copied while they are written."""
+"""Create, change and copy cores in a real Solr, including rejected configurations and copies during writes."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def server(program: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[
         yield Server(program, home, url)
 
 
-def test_a_core_without_configuration_keeps_the_fields_that_it_has_learnt(server: Server) -> None:
+def test_core_without_configuration_keeps_its_guessed_fields(server: Server) -> None:
     assert server.configure("plain", None) == ["plain"]
     assert server.add("plain", id="1", colour="red") == 200
     assert server.configure("plain", None) == []
@@ -71,7 +71,7 @@ def test_a_changed_configuration_keeps_the_index(server: Server) -> None:
 
 
 @pytest.mark.parametrize("schema", ["schema.xml", "other.xml"])
-def test_a_refused_configuration_leaves_the_core_as_it_was(server: Server, schema: str) -> None:
+def test_rejected_configuration_leaves_the_core_unchanged(server: Server, schema: str) -> None:
     server.configure("kept")
     server.add("kept", id="1")
     with pytest.raises(cores.SolrError, match=r"KEY: Solr rejected the core kept: .*nonesuch"):
@@ -80,21 +80,21 @@ def test_a_refused_configuration_leaves_the_core_as_it_was(server: Server, schem
     assert server.configure("kept") == []
 
 
-def test_a_change_that_was_broken_off_is_mended_by_the_old_configuration(server: Server) -> None:
+def test_interrupted_change_is_repaired_with_the_old_configuration(server: Server) -> None:
     server.configure("halfway")
     (server.home / "halfway/conf").rename(server.home / "halfway/conf.before")
     assert server.configure("halfway") == ["halfway"] and (server.home / "halfway/conf/schema.xml").exists()
     assert server.configure("halfway") == []
 
 
-def test_a_refused_new_core_leaves_nothing_that_fails(server: Server) -> None:
+def test_rejected_new_core_leaves_no_failed_core(server: Server) -> None:
     with pytest.raises(cores.SolrError, match="rejected the core new"):
         server.configure("new", "<broken")
     assert cores.status(server.url)[1] == {} and not (server.home / "new/core.properties").exists()
     assert server.configure("new") == ["new"]
 
 
-def test_copies_that_are_made_between_commits_all_open(server: Server, tmp_path: Path) -> None:
+def test_copies_taken_during_writes_can_be_opened(server: Server, tmp_path: Path) -> None:
     server.configure("busy")
     server.add("busy", id="first")
     writer = threading.Thread(target=lambda: [server.add("busy", id=str(number)) for number in range(200)])
@@ -106,7 +106,7 @@ def test_copies_that_are_made_between_commits_all_open(server: Server, tmp_path:
         copy_cores(server.home / "busy", tmp_path / name)
         (tmp_path / name / "core.properties").write_text("")
     writer.join()
-    assert len(set(least.values())) > 1, "it was written meanwhile"
+    assert len(set(least.values())) > 1, "the core must be written to between the copies"
     with running(server.program, tmp_path) as url:
         restored = Server(server.program, tmp_path, url)
         assert cores.status(url)[1] == {}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three nodes go from Debian 12 to 13 under load, and the runner is killed in the middle: `bin/test upgrade`.
+"""Upgrade three nodes from Debian 12 to 13 under load, killing the command midway: `bin/test upgrade`.
 
-The lab is the one that TRIVET_UPGRADE_LAB names, by default ``upgrade``. It is created anew.
+TRIVET_UPGRADE_LAB names the lab (default ``upgrade``). It is recreated.
 """
 
 from __future__ import annotations
@@ -23,12 +23,12 @@ from trivet.operations.demo_project import copy_demo_shop
 RATE = 35.0
 NODE_SECONDS = 1800.0
 KILLED_AFTER_SECONDS = 30.0
-"""Its packages are being unpacked then."""
+"""By then the node is unpacking packages."""
 
 
 @pytest.fixture(scope="module")
 def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabState]:
-    """The lab on Debian 12, with the demo shop deployed, and a source of its PHP for Debian 13."""
+    """Yield a Debian 12 lab with the demo shop deployed, and a package source that has its PHP for Debian 13."""
     name = os.environ.get("TRIVET_UPGRADE_LAB", "upgrade")
     trivet("lab", "down", name)
     trivet("lab", "up", name, "--like", "production", "--release", BOOKWORM.name, timeout=1800)
@@ -66,7 +66,7 @@ def test_a_killed_upgrade_is_resumed_and_no_request_fails(lab: LabState) -> None
     assert healthy(lab.name)
 
 
-def test_it_is_what_a_converge_makes(lab: LabState) -> None:
+def test_upgraded_nodes_converge_cleanly(lab: LabState) -> None:
     trivet("converge", lab.name, timeout=1800)
     assert healthy(lab.name)
     for node in lab.nodes:
@@ -75,5 +75,5 @@ def test_it_is_what_a_converge_makes(lab: LabState) -> None:
 
 
 def version(node: str) -> str:
-    """Of a node's Debian."""
+    """Return a node's Debian version."""
     return on(node, '. /etc/os-release; printf %s "$VERSION_ID"')

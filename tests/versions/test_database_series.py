@@ -33,7 +33,7 @@ PACKAGE_STATE = "dpkg-query --show | sha256sum; sha256sum /etc/apt/*/trivet-*"
 
 @pytest.fixture(scope="module")
 def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabState]:
-    """The converged lab, with both sources and a store for backups."""
+    """Yield the converged lab, with both package sources and a backup repository."""
     name = os.environ.get("TRIVET_VERSIONS_LAB", "versions")
     trivet("lab", "down", name)
     with package_repository.serve() as settings:
@@ -62,7 +62,7 @@ def wait_until_healthy(lab: LabState) -> None:
 
 
 def refusal(lab: LabState, settings: dict[str, Any], *command: str) -> str:
-    """The error of a command that must fail with these settings, and leave packages and apt's files as they are."""
+    """Return the error of a command that must fail with these settings without changing packages or apt's files."""
     file = lab.inventory / SETTINGS_FILE
     original, before = file.read_text(), [on(node.name, PACKAGE_STATE) for node in lab.nodes]
     file.write_text(yaml.safe_dump(settings))

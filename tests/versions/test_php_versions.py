@@ -98,7 +98,7 @@ def shell(lab: LabState) -> dict[str, Any]:
 
 
 def assert_runs(lab: LabState, version: str, loaded: set[str], absent: set[str]) -> None:
-    """Page, shell, build, worker and the next cron all have this version and these extensions."""
+    """Assert that the page, shell, build, worker and next cron run all have this version and these extensions."""
     node = lab.nodes[0].name
     on(node, f"rm -f {SHARED}/cron.json")
     deadline = time.monotonic() + CRON_SECONDS

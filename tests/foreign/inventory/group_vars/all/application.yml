@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The wiki as an application of an environment. It has no role: a deploy brings all of it.
-# Its package asks for PHP 8.2, which Debian 12 has.
+# The wiki has no Ansible role: a deploy installs all of it.
+# Its package requires PHP 8.2, which Debian 12 has.
 base_debian_release: bookworm
 trivet_application:
   name: wiki
