@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Backups of a large shop under load, beside `mariadb-backup` and `restic` run bare.
+"""Measure backups of a large shop under load, compared with plain `mariadb-backup` and `restic`.
 
     .venv/bin/python benchmarks/backup.py LAB [MIB] [FILES]
 
-LAB is a converged lab with backups on (`trivet lab up LAB --grid`). It gets so many MiB of rows (2048) and so many
-files (20,000) beside the demo shop. Then customers buy while a first backup is made, and a next one after a tenth of
-the rows has changed. Each time the two programs then do the same by themselves, on the same node, into a store of
-their own on the same machine, under the same load. Prints JSON.
+LAB is a converged lab with backups enabled (`trivet lab up LAB --grid`). MIB of rows (default 2048) and FILES files
+(default 20,000) are added to the demo shop. While the probe places orders, Trivet takes a first backup, and a second
+one after a tenth of the rows has changed. After each, the two programs take the same backup directly: on the same
+node, under the same load, into a separate repository on the same machine. Prints JSON.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ from trivet.results import ResultKind, machine_info, save_results
 
 RATE = 35.0
 ROWS_A_MIB = 2_600
-"""Of some 400 bytes."""
+"""A row has about 400 bytes."""
 ROWS_AT_ONCE = 100_000
 FILE_BYTES = 8_192
 LONG_SECONDS = 3600.0
@@ -43,17 +43,17 @@ restic backup --json --ignore-inode --ignore-ctime /srv/shared | summary
 """
 
 
-def say(line: str) -> None:
-    """Progress."""
+def log(line: str) -> None:
+    """Print a progress line."""
     print(f"{time.strftime('%H:%M:%S')} {line}", file=sys.stderr, flush=True)
 
 
 @dataclass(frozen=True)
-class Made:
-    """A backup, by whatever made it.
+class BackupResult:
+    """The result of a backup by Trivet or by the plain programs.
 
     Attributes:
-        added: bytes that its store did not have.
+        added: Bytes added to the repository.
     """
 
     node: str
@@ -62,20 +62,20 @@ class Made:
 
 
 class Bench:
-    """The lab, and what is done to it."""
+    """Runs the benchmark's steps on the lab."""
 
     def __init__(self, environment: Environment, nodes: Nodes) -> None:
         self._environment = environment
         self._nodes = nodes
 
     def run(self, node: Node, script: str) -> str:
-        """What a script of a node's root says."""
+        """Run a script as root on a node and return its output."""
         result = self._nodes.run(node, ["bash", "-ec", script], LONG_SECONDS)
         assert result.code == 0, result.error or result.output
         return result.output
 
     def fill(self, mib: int, files: int) -> None:
-        """Have so many MiB of rows and so many files."""
+        """Create ``mib`` MiB of rows and ``files`` files."""
         node = self._environment.nodes[0]
         self.run(
             node, "mariadb store -e 'CREATE TABLE IF NOT EXISTS ballast (id INT PRIMARY KEY, a CHAR(255), b CHAR(96))'"
@@ -90,27 +90,27 @@ class Bench:
             node,
             f"mkdir -p {folder}; cd {folder}; for n in $(seq {files}); do head -c {FILE_BYTES} /dev/urandom >$n; done",
         )
-        self.ship()
+        self.upload_binlogs()
 
     def change(self, mib: int) -> None:
         """Change a tenth of the rows."""
         for begin in range(1, mib * ROWS_A_MIB // 10, ROWS_AT_ONCE):
             rows = f"id BETWEEN {begin} AND {begin + ROWS_AT_ONCE - 1}"
             self.run(self._environment.nodes[0], f"mariadb store -e 'UPDATE ballast SET a = MD5(id + 1) WHERE {rows}'")
-        self.ship()
+        self.upload_binlogs()
 
-    def ship(self) -> None:
-        """Have the binary logs in the store, which would go there beside what is measured."""
+    def upload_binlogs(self) -> None:
+        """Upload the binary logs now, so that their upload does not overlap a measurement."""
         for node in self._environment.nodes:
             self.run(node, "systemctl start trivet-binlog")
 
-    def trivet(self) -> Made:
-        """Have Trivet make a backup."""
-        made = create(self._environment, "", anywhere=False, log=lambda node, text: say(f"{node}: {text}"))
-        return Made(made.node, made.ended - made.began, made.database.added + made.files.added)
+    def trivet(self) -> BackupResult:
+        """Take a backup with Trivet."""
+        backup = create(self._environment, "", anywhere=False, log=lambda node, text: log(f"{node}: {text}"))
+        return BackupResult(backup.node, backup.ended - backup.began, backup.database.added + backup.files.added)
 
-    def bare(self, name: str) -> Made:
-        """Have the two programs make one on a node, beside Trivet's store."""
+    def bare(self, name: str) -> BackupResult:
+        """Take a backup with the plain programs on a node, into a separate repository."""
         node = self._environment.node(name)
         settings = json.loads(self.run(node, "cat /etc/trivet/backup.json"))
         variables = {
@@ -121,24 +121,24 @@ class Bench:
         }
         exports = "\n".join(f"export {key}={shlex.quote(value)}" for key, value in variables.items())
         options = " ".join(f"--option {shlex.quote(option)}" for option in settings["options"])
-        began = time.monotonic()
+        started = time.monotonic()
         added = self.run(node, f'{exports}\nrestic() {{ command restic {options} "$@"; }}\n{BARE}')
-        return Made(name, time.monotonic() - began, sum(map(int, added.split())))
+        return BackupResult(name, time.monotonic() - started, sum(map(int, added.split())))
 
     def held_back_ms(self) -> float:
-        """For how long Galera's flow control has held writers back, since the nodes' start."""
-        question = "mariadb -N -e \"SHOW STATUS LIKE 'wsrep_flow_control_paused_ns'\" | cut -f2"
-        return max(int(self.run(node, question)) for node in self._environment.nodes) / 1e6
+        """Return how long Galera's flow control has paused writes since the nodes started."""
+        query = "mariadb -N -e \"SHOW STATUS LIKE 'wsrep_flow_control_paused_ns'\" | cut -f2"
+        return max(int(self.run(node, query)) for node in self._environment.nodes) / 1e6
 
-    def figures(self, name: str, work: Callable[[], Made]) -> tuple[Made, dict[str, float]]:
-        """Of a backup that is made while customers buy."""
+    def figures(self, name: str, work: Callable[[], BackupResult]) -> tuple[BackupResult, dict[str, float]]:
+        """Take a backup under load, and return it with its measurements."""
         held = self.held_back_ms()
-        report, made = measured(self._environment, RATE, lambda _heard: work())
-        say(f"{name}: {made.seconds:.0f} s on {made.node}")
+        report, backup = measured(self._environment, RATE, lambda _listener: work())
+        log(f"{name}: {backup.seconds:.0f} s on {backup.node}")
         before, during = (report.phases[phase].latency_ms.p99 for phase in ("before", "during"))
-        return made, {
-            f"{name}_seconds": round(made.seconds, 1),
-            f"{name}_added_mib": round(made.added / MIB),
+        return backup, {
+            f"{name}_seconds": round(backup.seconds, 1),
+            f"{name}_added_mib": round(backup.added / MIB),
             f"{name}_requests": report.total.requests,
             f"{name}_failed": report.total.failures,
             f"{name}_p99_before_ms": round(before),
@@ -149,21 +149,21 @@ class Bench:
 
 
 def main(lab: str, mib: int = 2048, files: int = 20_000) -> None:
-    """Run it."""
+    """Run the benchmark and print the results."""
     environment = load_environment(lab)
     with Nodes(environment) as nodes:
         bench = Bench(environment, nodes)
-        say(f"filling {lab}: {mib} MiB of rows, {files} files")
+        log(f"filling {lab}: {mib} MiB of rows, {files} files")
         bench.fill(mib, files)
-        found: dict[str, float] = {"database_mib": mib, "files": files}
+        results: dict[str, float] = {"database_mib": mib, "files": files}
         for name in ("first", "next"):
-            made, ours = bench.figures(name, bench.trivet)
-            bare, theirs = bench.figures(f"{name}_bare", partial(bench.bare, made.node))
-            found |= {**ours, **theirs, f"{name}_times_bare": round(made.seconds / bare.seconds, 2)}
+            backup, ours = bench.figures(name, bench.trivet)
+            bare, theirs = bench.figures(f"{name}_bare", partial(bench.bare, backup.node))
+            results |= {**ours, **theirs, f"{name}_times_bare": round(backup.seconds / bare.seconds, 2)}
             if name == "first":
                 bench.change(mib)
-    save_results(ResultKind.BACKUP, found)
-    print(json.dumps({"machine": machine_info(), **found}, indent=2))
+    save_results(ResultKind.BACKUP, results)
+    print(json.dumps({"machine": machine_info(), **results}, indent=2))
 
 
 if __name__ == "__main__":

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A branch environment with its parent's data: seconds to its first page, beside Incus' own copy and start.
+"""Measure the time to the first page of a new branch environment, compared with a plain Incus copy and start.
 
     .venv/bin/python benchmarks/branch.py
 
-On this machine, as root. The parent is the demo shop with all its services, a database of 400 MiB and 5,000 files
-beside it. Then as many are made as may be active, all are put to sleep, and one is woken. At last the parent gets
-twenty times the data, and one more branch: that needs 12 GiB of disk. Everything is removed at the end. Prints JSON.
+Runs on this machine, as root. The parent is the demo shop with all its services, a 400 MiB database and 5,000 files.
+Branches are created up to the limit of active environments; then all are paused, and one is resumed. Finally the parent
+gets twenty times the data and one more branch, which needs 12 GiB of disk. Removes everything at the end. Prints JSON.
 """
 
 from __future__ import annotations
@@ -32,9 +32,9 @@ from trivet.results import ResultKind, machine_info, save_results
 
 PROJECT, MAIN, DATABASE = "bench", "main", "mysql"
 ROWS = 1_000_000
-"""Of some 400 bytes."""
+"""A row has about 400 bytes."""
 FILES = 5_000
-PATIENCE_SECONDS = 120.0
+TIMEOUT_SECONDS = 120.0
 LARGE = 20
 FILL = (
     "(id INT PRIMARY KEY, text CHAR(255) NOT NULL, more CHAR(96) NOT NULL) AS SELECT seq AS id,"
@@ -42,8 +42,8 @@ FILL = (
 )
 
 
-def say(line: str) -> None:
-    """Progress."""
+def log(line: str) -> None:
+    """Print a progress line."""
     print(f"{time.strftime('%H:%M:%S')} {line}", flush=True)
 
 
@@ -55,13 +55,13 @@ class Grid:
         self._shop = folder / "shop"
 
     def answers(self, branch: str) -> bool:
-        """Whether an environment answers its first page."""
-        found = self.integration.registry.find(PROJECT, branch)
-        if found is None:
+        """Return whether an environment serves its home page."""
+        environment = self.integration.registry.find(PROJECT, branch)
+        if environment is None:
             return False
-        connection = http.client.HTTPConnection(found.address(1), NGINX_PORT.default, timeout=10)
+        connection = http.client.HTTPConnection(environment.address(1), NGINX_PORT.default, timeout=10)
         try:
-            connection.request("GET", "/", headers={"Host": found.host})
+            connection.request("GET", "/", headers={"Host": environment.host})
             return connection.getresponse().status == 200
         except OSError:
             return False
@@ -69,14 +69,14 @@ class Grid:
             connection.close()
 
     def first_page(self, branch: str, began: float) -> float:
-        """Seconds from a moment to the first page."""
+        """Wait for the home page, and return the seconds since ``began``."""
         while not self.answers(branch):
-            assert time.monotonic() - began < PATIENCE_SECONDS, f"{branch} does not answer"
+            assert time.monotonic() - began < TIMEOUT_SECONDS, f"{branch} is not responding"
             time.sleep(0.05)
         return time.monotonic() - began
 
     def main(self) -> None:
-        """Make the parent, with its data."""
+        """Create the parent environment and its data."""
         shutil.copytree(shop_directory(), self._shop, dirs_exist_ok=True)
         for file in (self._shop / ".magento.app.yaml", self._shop / ".magento" / "services.yaml"):
             file.write_text(file.read_text(encoding="utf-8").replace("disk: 2048", "disk: 16384"), encoding="utf-8")
@@ -84,7 +84,7 @@ class Grid:
         self.fill(0)
 
     def fill(self, number: int) -> None:
-        """Give the parent one more table and one more folder."""
+        """Add a table and a directory of files to the parent."""
         containers = Containers(self.integration.registry.get(PROJECT, MAIN))
         containers.run_command(
             DATABASE, ["mariadb", "store", "--execute", f"CREATE TABLE ballast{number} {FILL}"], seconds=600
@@ -94,26 +94,26 @@ class Grid:
         containers.run_command(APPLICATION, ["bash", "-ec", script], seconds=600)
 
     def branch(self, name: str) -> tuple[float, float]:
-        """Seconds to the first page of a new branch, and to its own release."""
+        """Create a branch. Return the seconds until its first page, and until its own release is active."""
         pages: list[float] = []
         began = time.monotonic()
-        asking = threading.Thread(target=lambda: pages.append(self.first_page(name, began)))
-        asking.start()
+        poller = threading.Thread(target=lambda: pages.append(self.first_page(name, began)))
+        poller.start()
         self.integration.branch(PROJECT, name, MAIN, lambda line: None)
-        whole = time.monotonic() - began
-        asking.join()
-        return pages[0], whole
+        total = time.monotonic() - began
+        poller.join()
+        return pages[0], total
 
     def bare(self) -> float:
-        """Seconds of Incus alone: a copy of each container of the parent, and its start, without a network."""
-        found = self.integration.registry.get(PROJECT, MAIN)
-        where = ["--project", found.incus_project]
-        names = list(Containers(found).states())
-        Containers(found).snapshot()
+        """Return the seconds that plain Incus takes to copy and start the parent's containers, without a network."""
+        environment = self.integration.registry.get(PROJECT, MAIN)
+        where = ["--project", environment.incus_project]
+        names = list(Containers(environment).states())
+        Containers(environment).snapshot()
         began = time.monotonic()
         try:
             for name in names:
-                # Its own address is left out: there is no network.
+                # Leave out the container's address, because there is no network.
                 init = "" if name == APPLICATION else f"lxc.init.cmd = /usr/bin/tini -- {SERVICE_SCRIPT}"
                 run(["incus", "copy", *where, f"{name}/branch", f"bare-{name}", "--config", f"raw.lxc={init}"])
                 run(["incus", "config", "device", "remove", *where, f"bare-{name}", "eth0"])
@@ -121,12 +121,12 @@ class Grid:
                 run(["incus", "start", *where, f"bare-{name}"])
             return time.monotonic() - began
         finally:
-            Containers(found).drop_snapshot()
+            Containers(environment).drop_snapshot()
             for name in names:
                 run(["incus", "delete", *where, "--force", f"bare-{name}"])
 
     def memory_mib(self) -> float:
-        """Memory of all containers together, in MiB, as Incus counts it."""
+        """Return the total memory of all containers in MiB, as Incus reports it."""
         used = 0.0
         for item in self.integration.registry.list(PROJECT):
             rows = json.loads(run(["incus", "list", "--project", item.incus_project, "--format", "json"]))
@@ -140,30 +140,30 @@ class Grid:
 
 
 def main() -> None:
-    """Run it."""
+    """Run the benchmark and print the results."""
     with tempfile.TemporaryDirectory(prefix="trivet-bench-") as folder:
         grid = Grid(Path(folder))
         try:
-            say("making the parent")
+            log("creating the parent")
             grid.main()
-            say("Incus alone")
+            log("copying with plain Incus")
             bare = grid.bare()
-            say("a branch")
+            log("creating a branch")
             first, live = grid.branch("one")
             for number in range(2, MAX_ACTIVE):
-                say(f"branch {number}")
+                log(f"creating branch {number}")
                 last_first, last_live = grid.branch(f"more-{number}")
             time.sleep(30)
             assert all(grid.answers(item.branch) for item in grid.integration.registry.list(PROJECT))
             active = grid.memory_mib()
-            say("all asleep")
+            log("pausing all environments")
             for item in grid.integration.registry.list(PROJECT):
                 grid.integration.idle_controller.pause(PROJECT, item.branch)
-            asleep = grid.memory_mib()
+            paused = grid.memory_mib()
             began = time.monotonic()
             grid.integration.idle_controller.resume(PROJECT, "one")
-            wake = grid.first_page("one", began)
-            say(f"{LARGE} times the data")
+            resume = grid.first_page("one", began)
+            log(f"growing the data {LARGE}-fold")
             grid.integration.delete(PROJECT, "one")
             grid.integration.idle_controller.resume(PROJECT, MAIN)
             wait_for_services(Containers(parent := grid.integration.registry.get(PROJECT, MAIN)), parent)
@@ -181,9 +181,9 @@ def main() -> None:
         "eighth_live_seconds": round(last_live, 2),
         "large_first_page_seconds": round(large_first, 2),
         "large_live_seconds": round(large_live, 2),
-        "wake_seconds": round(wake, 2),
+        "wake_seconds": round(resume, 2),
         "eight_active_mib": round(active),
-        "asleep_mib": round(asleep),
+        "asleep_mib": round(paused),
     }
     save_results(ResultKind.BRANCH, figures)
     print(json.dumps({"machine": machine_info(), **figures}, indent=2))

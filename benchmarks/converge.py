@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""First converge of three bare nodes ÷ bare apt-get of the same packages, second converge, memory of the idle cluster.
+"""Measure the first converge of three nodes against a plain apt-get, the second converge, and idle memory.
 
     .venv/bin/python benchmarks/converge.py
 
-Makes and removes a lab of its own, twice, on this machine; about 15 minutes on two cores. Prints JSON. The ratio is the
-figure; the seconds are this machine's.
+Creates and removes its own lab twice on this machine; about 15 minutes on two cores. Prints JSON. Compare the ratio:
+the seconds depend on the machine.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ IDLE_SECONDS = 60
 
 
 def fresh_lab() -> Environment:
-    """Three bare nodes like production's."""
+    """Recreate the lab with three unconfigured nodes like production's."""
     Lab(NAME).down()
     Lab(NAME).up(load_environment("production"))
     environment = load_environment(NAME)
@@ -34,28 +34,28 @@ def fresh_lab() -> Environment:
 
 
 def manual_packages(nodes: Nodes) -> set[str]:
-    """What was asked for by name on the first node."""
+    """Return the manually installed packages of the first node."""
     return set(nodes.run(nodes.environment.nodes[0], ["apt-mark", "showmanual"]).output.split())
 
 
 def converge_seconds(environment: Environment) -> tuple[float, int]:
-    """Seconds and changes of one converge."""
+    """Converge, and return the duration and the number of changes."""
     started = time.monotonic()
     result = run_playbook(environment, "site.yml")
     return time.monotonic() - started, result.changed
 
 
 def idle_memory_mib() -> dict[str, int]:
-    """Memory in use by each node, the page cache left out, as the node itself sees it."""
+    """Return the memory in use that each node reports, excluding the page cache."""
     environment = load_environment(NAME)
     with Nodes(environment) as nodes:
         script = "awk '/MemTotal/ {t=$2} /MemAvailable/ {a=$2} END {print int((t-a)/1024)}' /proc/meminfo"
-        answers = nodes.run_on(environment.nodes, ["sh", "-c", script])
-    return {answer.node: int(answer.output) for answer in answers}
+        results = nodes.run_on(environment.nodes, ["sh", "-c", script])
+    return {answer.node: int(answer.output) for answer in results}
 
 
 def apt_seconds(environment: Environment, packages: set[str]) -> float:
-    """Seconds of a bare apt-get of the packages on all nodes at once; no service is started, as in a converge."""
+    """Time a plain apt-get of the packages on all nodes in parallel. As in a converge, it starts no service."""
     script = (
         "printf '#!/bin/sh\\nexit 101\\n' > /usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d; "
         "apt-get update -q >/dev/null && DEBIAN_FRONTEND=noninteractive "
@@ -63,16 +63,16 @@ def apt_seconds(environment: Environment, packages: set[str]) -> float:
     )
     with Nodes(environment) as nodes:
         started = time.monotonic()
-        answers = nodes.run_on(environment.nodes, ["sh", "-c", script], timeout=1800)
+        results = nodes.run_on(environment.nodes, ["sh", "-c", script], timeout=1800)
         seconds = time.monotonic() - started
-    failed = [answer.error for answer in answers if answer.code != 0]
+    failed = [answer.error for answer in results if answer.code != 0]
     if failed:
         raise SystemExit(f"apt-get failed: {failed[0]}")
     return seconds
 
 
 def main() -> None:
-    """Measure and print."""
+    """Run the benchmark and print the results."""
     environment = fresh_lab()
     with Nodes(environment) as nodes:
         before = manual_packages(nodes)

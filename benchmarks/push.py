@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`git push` of one changed file to the live answer of all three nodes, and of an unchanged tree, to its end.
+"""Measure `git push`: of one changed file until all three nodes serve it, and of an unchanged tree until it exits.
 
     .venv/bin/python benchmarks/push.py [LAB]
 
-LAB is a converged lab with a grid machine (`trivet lab up LAB --grid`), by default ``bench-push``, which is made when
-missing and left standing. Pushes the demo shop, at last beside the probe. Prints JSON.
+LAB is a converged lab with a grid machine (`trivet lab up LAB --grid`), by default ``bench-push``. It is created if
+missing, and kept. Pushes the demo shop, the last time while the probe runs. Prints JSON.
 """
 
 from __future__ import annotations
@@ -33,15 +33,11 @@ RUNS = 5
 RATE = 20
 MARK = "pub/assets/push.txt"
 STREAK = 5
-"""So many answers of an address one after the other have to be new: its proxy may ask any node."""
+"""Consecutive responses per address that must have the change, because its proxy may pick any node."""
 
 
 class Shop:
-    """A clone of the demo shop that can be pushed to the lab.
-
-    Args:
-        folder: Of the clone.
-    """
+    """A clone of the demo shop, in ``folder``, that can be pushed to the lab."""
 
     def __init__(self, folder: Path, lab: LabState) -> None:
         self._folder = folder
@@ -62,7 +58,7 @@ class Shop:
         self._commit("nothing", "--allow-empty")
 
     def push(self) -> subprocess.Popen[bytes]:
-        """Begin a push."""
+        """Start a push."""
         ssh = self._lab.ssh_key.parent
         words = f"ssh -i {ssh / 'push_ed25519'} -o UserKnownHostsFile={ssh / 'known_hosts'} -o IdentitiesOnly=yes"
         command = ["git", "push", "--quiet", "--force", "lab", "production"]
@@ -77,7 +73,7 @@ class Shop:
 
 
 def answers(address: str, domain: str, text: str) -> bool:
-    """Whether an address answers with a text."""
+    """Return whether an address serves the marker file with this text."""
     connection = http.client.HTTPConnection(address, timeout=5)
     try:
         connection.request("GET", "/" + MARK.removeprefix("pub/"), headers={"Host": domain})
@@ -89,11 +85,7 @@ def answers(address: str, domain: str, text: str) -> bool:
 
 
 def live_seconds(lab: LabState, domain: str, text: str, began: float, push: subprocess.Popen[bytes]) -> float:
-    """Seconds until every gateway address answers with a text, and goes on to.
-
-    Raises:
-        SystemExit: The push ended, and they do not.
-    """
+    """Return the seconds until every gateway address consistently serves the text. Exit if the push ends first."""
     ended = 0.0
     while True:
         now = time.monotonic()
@@ -102,19 +94,19 @@ def live_seconds(lab: LabState, domain: str, text: str, began: float, push: subp
         if push.poll() is not None:
             ended = ended or now
             if now - ended > 5:
-                raise SystemExit(f"the push ended with {push.returncode}, and the change is not live")
+                raise SystemExit(f"the push exited with {push.returncode}, but the change is not served")
         time.sleep(0.05)
 
 
-def must_end(push: subprocess.Popen[bytes]) -> None:
+def wait_for_success(push: subprocess.Popen[bytes]) -> None:
     """Wait for a push that must succeed."""
     if push.wait() != 0:
-        raise SystemExit(f"the push ended with {push.returncode}")
+        raise SystemExit(f"the push exited with {push.returncode}")
 
 
 @contextmanager
 def ready(name: str) -> Iterator[tuple[LabState, str, Shop]]:
-    """The lab with the demo shop pushed to it once, so that the builder's image is there."""
+    """Yield the lab after one push of the demo shop, so that the build image exists."""
     Lab(name).up(load_environment("production"), grid=1)
     environment = load_environment(name)
     if ensure_secrets(environment):
@@ -122,12 +114,12 @@ def ready(name: str) -> Iterator[tuple[LabState, str, Shop]]:
     lab = LabState.load(name)
     with tempfile.TemporaryDirectory(prefix="trivet-bench-") as folder:
         shop = Shop(Path(folder) / "shop", lab)
-        must_end(shop.push())
+        wait_for_success(shop.push())
         yield lab, environment.domain, shop
 
 
 def main() -> None:
-    """Measure and print."""
+    """Run the benchmark and print the results."""
     changed, whole, unchanged = [], [], []
     name = sys.argv[1] if len(sys.argv) > 1 else "bench-push"
     with ready(name) as (lab, domain, shop):
@@ -137,15 +129,15 @@ def main() -> None:
             began = time.monotonic()
             push = shop.push()
             changed.append(live_seconds(lab, domain, text, began, push))
-            must_end(push)
+            wait_for_success(push)
             whole.append(time.monotonic() - began)
         for _ in range(RUNS):
             shop.change_nothing()
             began = time.monotonic()
-            must_end(shop.push())
+            wait_for_success(shop.push())
             unchanged.append(time.monotonic() - began)
-        shop.change("beside customers")
-        report, _ = measured(load_environment(name), RATE, lambda _heard: must_end(shop.push()))
+        shop.change("under load")
+        report, _ = measured(load_environment(name), RATE, lambda _listener: wait_for_success(shop.push()))
     before, during = (report.phases[phase].latency_ms.p99 for phase in ("before", "during"))
     figures = {
         "runs": RUNS,

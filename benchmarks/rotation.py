@@ -1,15 +1,16 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Seconds per node of the last rotation, beside the time that its services and its machine take by themselves.
+"""Compare each node's duration in the last rollout with the time that its services and machine need.
 
     .venv/bin/python benchmarks/rotation.py ENV
 
-Reads the newest journal of ENV; from each node's systemd journal, when the units stopped and started during the node's
-turn; and from the logs of the search engine, when the last copy was in step. ``services_seconds`` is the sum of their
-stops, starts (of MariaDB with its catch-up: systemd learns of the start when it is in step) and of the search engine's
-catch-up, from the end of its start until its last copy is in step. ``machine_seconds`` is the provider's step.
-``ratio`` is the node's seconds ÷ the sum of both. Services overlap where the rotation has several stop or start at
-once: ``floor_seconds`` counts no second twice. Prints JSON; touches nothing.
+Reads ENV's newest journal, each node's systemd journal, and the search engine's logs. Prints JSON; changes nothing.
+
+- ``services_seconds``: the sum of all unit stops and starts, plus the search engine's catch-up, from the end of its
+  start until all shards are in sync. MariaDB's start includes its catch-up: it notifies systemd once it is synced.
+- ``machine_seconds``: the provider's step.
+- ``ratio``: the node's duration divided by the sum of the two.
+- ``floor_seconds``: that sum with overlaps counted once, because a rollout stops and starts services in parallel.
 """
 
 from __future__ import annotations
@@ -51,21 +52,21 @@ ENDS = {"39f53479d3a045ac8e11786248231fbf": "start", "9d1aaa27d60140bd96365438aa
 
 
 def entries(nodes: Nodes, node: Node, since: float, until: float) -> Iterator[dict[str, str]]:
-    """Lines of systemd about the units in a span of epoch seconds."""
+    """Yield systemd's own journal entries between two epoch times."""
     command = ["journalctl", "-o", "json", "--no-pager", f"--since=@{since:.0f}", f"--until=@{until + 1:.0f}", "_PID=1"]
     for line in nodes.run(node, command, timeout=60).output.splitlines():
         yield json.loads(line)
 
 
 class Span(NamedTuple):
-    """When something began and ended, in epoch seconds."""
+    """A time interval in epoch seconds."""
 
     begin: float
     end: float
 
 
 def unit_spans(lines: Iterator[dict[str, str]]) -> dict[str, dict[str, list[Span]]]:
-    """When each unit stopped and started."""
+    """Return the intervals in which each unit was stopping and starting."""
     began: dict[tuple[str, str], float] = {}
     spans: dict[str, dict[str, list[Span]]] = {}
     for line in lines:
@@ -81,7 +82,7 @@ def unit_spans(lines: Iterator[dict[str, str]]) -> dict[str, dict[str, list[Span
 
 
 def in_step_times(nodes: Nodes) -> list[float]:
-    """When the search cluster had every copy in step, in epoch seconds; the node that led it then wrote it down."""
+    """Return the epoch times at which the search cluster turned green, as logged by its leader at the time."""
     script = f"date +%z; grep -h '{IN_STEP}' /var/log/opensearch/*.log /var/log/elasticsearch/*.log 2>/dev/null || true"
     times = []
     for answer in nodes.run_on(nodes.environment.nodes, ["sh", "-c", script]):
@@ -91,20 +92,20 @@ def in_step_times(nodes: Nodes) -> list[float]:
 
 
 def catch_up_spans(units: dict[str, dict[str, list[Span]]], in_step: list[float], until: float) -> list[Span]:
-    """From the start of the search engine to the last copy that was in step before the node's turn ended."""
+    """Return the interval from the search engine's start until the cluster last turned green before ``until``."""
     started = [span.end for engine in ENGINES for span in units.get(engine, {}).get("start", [])]
     passed = [at for at in in_step if started and max(started) < at < until]
     return [Span(max(started), max(passed))] if passed else []
 
 
 def machine_spans(lines: list[dict[str, Any]]) -> list[Span]:
-    """When the provider stopped, resized and started the machine, from a node's lines of the journal."""
+    """Return the intervals of the provider's steps, from a node's lines of the rollout journal."""
     spans, began = [], None
     for line in lines:
         if line.get("step") not in MACHINE_STEPS:
             continue
         if line["kind"] == "begin":
-            # One that was broken off has no end; its repetition begins anew.
+            # An interrupted step has no end line; its retry has a new begin line.
             began = line["at"]
         elif line["kind"] == "end" and began is not None:
             spans.append(Span(began, line["at"]))
@@ -113,7 +114,7 @@ def machine_spans(lines: list[dict[str, Any]]) -> list[Span]:
 
 
 def covered(spans: list[Span]) -> float:
-    """Seconds during which at least one of them lasted."""
+    """Return the length of the union of the intervals."""
     seconds, until = 0.0, 0.0
     for begin, end in sorted(spans):
         seconds += max(0.0, end - max(begin, until))
@@ -122,7 +123,7 @@ def covered(spans: list[Span]) -> float:
 
 
 def figures(own: list[dict[str, Any]], units: dict[str, dict[str, list[Span]]], in_step: list[float]) -> dict[str, Any]:
-    """A node's figures, from its lines of the journal, its units' times and those of the search cluster."""
+    """Compute a node's results from its journal lines, its units' intervals and the search cluster's green times."""
     seconds = own[-1]["at"] - own[0]["at"]
     catch_up, machine = catch_up_spans(units, in_step, own[-1]["at"]), machine_spans(own)
     services = [span for kinds in units.values() for spans in kinds.values() for span in spans] + catch_up
@@ -143,12 +144,12 @@ def figures(own: list[dict[str, Any]], units: dict[str, dict[str, list[Span]]], 
 
 
 def total(spans: list[Span]) -> float:
-    """The sum of their seconds."""
+    """Return the summed length of the intervals."""
     return sum(end - begin for begin, end in spans)
 
 
 def main() -> None:
-    """Measure and print."""
+    """Compute and print the results."""
     environment = load_environment(sys.argv[1])
     lines = parse(max(journals_directory(environment.label).glob("*.jsonl")).read_text(encoding="utf-8"))
     result = {}
