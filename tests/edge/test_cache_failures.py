@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The page cache while its parts fail, and against the clock: `bin/test edge`. It needs idle cores, no lab."""
+"""Page cache failures and timing: `bin/test edge`. Needs idle cores, but no lab."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ shop = Shop()
 
 @pytest.fixture(scope="module")
 def started(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Node]]:
-    with caches(tmp_path_factory.mktemp("cache"), shop) as found:
-        yield found
+    with caches(tmp_path_factory.mktemp("cache"), shop) as cluster:
+        yield cluster
 
 
 @pytest.fixture
@@ -38,7 +38,7 @@ def save(name: str, text: str) -> None:
 
 
 def catalogue(node: Node, name: str) -> list[str]:
-    """Kept pages, spread over all nodes."""
+    """Cache pages across all nodes, and return their paths."""
     paths = [f"/{name}/{number}" for number in range(60)]
     for path in paths:
         shop.pages[path] = lambda _: tagged("x" * 20_000, name)
@@ -57,7 +57,7 @@ def cut(node: Node, *others: Node) -> Iterator[None]:
             ip(*(f"route del blackhole {other.address}" for other in others))
 
 
-def test_who_saves_reads_his_save_on_every_node(nodes: list[Node]) -> None:
+def test_saved_change_is_visible_on_every_node(nodes: list[Node]) -> None:
     seconds = []
     for number in range(200):
         save(f"saved{number}", "old")
@@ -71,13 +71,13 @@ def test_who_saves_reads_his_save_on_every_node(nodes: list[Node]) -> None:
     print(f"purge on all nodes: p50 {seconds[100] * 1000:.1f} ms, p99 {seconds[197] * 1000:.1f} ms")
 
 
-def test_a_page_that_took_longer_than_purges_are_repeated_is_kept_for_a_minute(nodes: list[Node]) -> None:
+def test_page_slower_than_the_purge_repeats_is_cached_for_a_minute(nodes: list[Node]) -> None:
     shop.pages["/slow"] = lambda _: time.sleep(26) or tagged("slow", "slow")
     assert varnish(nodes[0], "/slow").text == "slow"
     assert 0 < nodes[0].agent("cache", "look", f"http://{DOMAIN}/slow")["left_seconds"] <= 60
 
 
-def test_a_drained_node_has_no_page_made_again(nodes: list[Node]) -> None:
+def test_draining_a_node_causes_no_cache_misses(nodes: list[Node]) -> None:
     paths = catalogue(nodes[0], "drained")
     with load(lambda number: nodes[number % 3].get(paths[number % 60])):
         for weight in ("0%", "100%"):
@@ -93,7 +93,7 @@ def test_a_drained_node_has_no_page_made_again(nodes: list[Node]) -> None:
 
 
 @pytest.mark.parametrize("unit", [VARNISH_UNIT, RELAY_UNIT, "haproxy"])
-def test_a_kill_costs_no_request_and_no_purge(nodes: list[Node], unit: str) -> None:
+def test_killed_process_loses_no_request_or_purge(nodes: list[Node], unit: str) -> None:
     paths = catalogue(nodes[0], unit)
     save(unit, "old")
     kept(nodes, f"/{unit}")
@@ -110,7 +110,7 @@ def test_a_kill_costs_no_request_and_no_purge(nodes: list[Node], unit: str) -> N
 
 
 @pytest.mark.parametrize("flood", [0, 150], ids=["catches up", "has missed too much"])
-def test_a_node_that_is_cut_off_shows_no_old_page(nodes: list[Node], flood: int) -> None:
+def test_isolated_node_serves_no_stale_page(nodes: list[Node], flood: int) -> None:
     changed, untouched = f"changed{flood}", f"untouched{flood}"
     for name in (changed, untouched):
         save(name, "old")
@@ -141,7 +141,7 @@ def test_a_purge_goes_around_a_broken_link(nodes: list[Node]) -> None:
             assert (answer := varnish(nodes[2], f"/{name}")).text == "new" and answer.found == "MISS"
 
 
-def test_a_varnish_that_was_frozen_shows_no_old_page(nodes: list[Node]) -> None:
+def test_frozen_varnish_serves_no_stale_page(nodes: list[Node]) -> None:
     save("frozen", "old")
     kept(nodes, "/frozen")
     paths = catalogue(nodes[0], "frozen")
@@ -154,7 +154,7 @@ def test_a_varnish_that_was_frozen_shows_no_old_page(nodes: list[Node]) -> None:
         assert varnish(nodes[1], "/frozen").text == "new"
 
 
-def test_a_crowd_does_not_queue_for_a_page_that_fails(nodes: list[Node]) -> None:
+def test_concurrent_requests_do_not_queue_for_a_failing_page(nodes: list[Node]) -> None:
     def failing(_headers: Message) -> Page:
         time.sleep(0.5)
         return Page(status=500)
@@ -171,7 +171,7 @@ def test_a_crowd_does_not_queue_for_a_page_that_fails(nodes: list[Node]) -> None
     assert shop.made("/crowd") < 10
 
 
-def test_without_web_servers_every_kept_page_is_served(nodes: list[Node]) -> None:
+def test_serves_cached_pages_without_web_servers(nodes: list[Node]) -> None:
     paths = catalogue(nodes[0], "outage")
     purge(nodes[0], "outage")
     shop.is_up = False
@@ -185,7 +185,7 @@ def test_without_web_servers_every_kept_page_is_served(nodes: list[Node]) -> Non
         shop.is_up = True
 
 
-def test_new_rules_count_and_kept_pages_stay(nodes: list[Node]) -> None:
+def test_reloading_rules_keeps_cached_pages(nodes: list[Node]) -> None:
     for name in ("blog", "news"):
         save(name, "page")
         kept(nodes[:1], f"/{name}")
@@ -194,7 +194,7 @@ def test_new_rules_count_and_kept_pages_stay(nodes: list[Node]) -> None:
     assert [varnish(nodes[0], path).found for path in ("/blog", "/news")] == ["UNCACHEABLE", "HIT"]
 
 
-def test_one_node_alone_has_a_cache_and_serves_without_it(tmp_path: Path) -> None:
+def test_single_node_has_a_cache_and_survives_its_failure(tmp_path: Path) -> None:
     with caches(tmp_path, shop, count=1) as (node,):
         save("alone", "page")
         kept([node], "/alone")

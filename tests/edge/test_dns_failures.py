@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The names while addresses move, nodes die or are cut off, and a provider refuses or hangs."""
+"""DNS failover when addresses move, nodes die or are isolated, or a provider refuses or hangs."""
 
 from __future__ import annotations
 
@@ -32,28 +32,28 @@ class TestOwnServers:
     @pytest.fixture(scope="class")
     @classmethod
     def nodes(cls, tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Node]]:
-        with names.watched(tmp_path_factory.mktemp("gdnsd"), acme_enabled=True) as found:
-            yield found
+        with names.watched(tmp_path_factory.mktemp("gdnsd"), acme_enabled=True) as cluster:
+            yield cluster
 
-    def test_a_watcher_costs_little(self, nodes: list[Node]) -> None:
+    def test_watcher_uses_little_cpu(self, nodes: list[Node]) -> None:
         before = nodes[0].used_seconds(WATCHER_UNIT, "gdnsd")
         stays(at(nodes[1:]), ALL, 10)
         share = (nodes[0].used_seconds(WATCHER_UNIT, "gdnsd") - before) / 10
         print(f"watcher and gdnsd take {share:.1%} of a core")
         assert share < 0.05
 
-    def test_the_address_of_a_dead_node_moves_and_stays_in(self, nodes: list[Node]) -> None:
+    def test_moved_address_of_a_dead_node_stays_in_dns(self, nodes: list[Node]) -> None:
         link(nodes[0], "cut")
         stays(at(nodes[1:]), ALL, 1.5)
         names.address(nodes[2], "add", FIRST)
         stays(at(nodes[1:]), ALL, LONG_ENOUGH_SECONDS)
         alone = nodes[0].run("dig", "+short", f"@{FIRST}", ZONE).stdout.split()
-        assert set(alone) == set(GATEWAYS), "to itself it is no judge of gateway addresses"
+        assert set(alone) == set(GATEWAYS), "an isolated node must not remove gateway addresses"
         names.address(nodes[2], "delete", FIRST)
         link(nodes[0], "joined")
         seconds_until(at(nodes), ALL)
 
-    def test_a_rotation_takes_no_address_out(self, nodes: list[Node]) -> None:
+    def test_rollout_removes_no_address(self, nodes: list[Node]) -> None:
         names.address(nodes[0], "delete", FIRST)
         names.address(nodes[2], "add", FIRST)
         for unit in ("haproxy", WATCHER_UNIT, "gdnsd"):
@@ -67,7 +67,7 @@ class TestOwnServers:
         names.address(nodes[0], "add", FIRST)
         stays(at(nodes), ALL, LONG_ENOUGH_SECONDS)
 
-    def test_a_frozen_watcher_takes_no_address_out(self, nodes: list[Node]) -> None:
+    def test_frozen_watcher_removes_no_address(self, nodes: list[Node]) -> None:
         nodes[0].send(WATCHER_UNIT, signal.SIGSTOP)
         stays(at(nodes), ALL, LONG_ENOUGH_SECONDS)
         assert "timed out" in nodes[0].agent("dns", "status")["error"]
@@ -87,7 +87,7 @@ class TestOwnServers:
         names.address(nodes[1], "add", FURTHER)
         seconds_until(at(nodes), ALL)
 
-    def test_when_all_are_dead_all_are_answered(self, nodes: list[Node]) -> None:
+    def test_returns_all_addresses_when_all_are_dead(self, nodes: list[Node]) -> None:
         for node in nodes[:2]:
             node.kill("haproxy")
         seconds_until(at(nodes), {GATEWAYS[2]})
@@ -99,14 +99,14 @@ class TestOwnServers:
         until(lambda: all(node.agent("dns", "status")["dead"] == [] for node in nodes))
         seconds_until(at(nodes), ALL)
 
-    def test_a_reload_takes_further_names(self, nodes: list[Node]) -> None:
+    def test_reload_adds_names(self, nodes: list[Node]) -> None:
         nodes[0].configure("dns", **{**ON, "dns_names": [names.WWW, f"new.{ZONE}"]})
         nodes[0].run("gdnsdctl", "replace").check_returncode()
         assert names.addresses(nodes[0].address, f"new.{ZONE}") == ALL
 
-    def test_a_wildcard_is_proved_by_every_gdnsd(self, nodes: list[Node]) -> None:
+    def test_every_gdnsd_serves_the_wildcard_challenge(self, nodes: list[Node]) -> None:
         first = nodes[0]
-        # The authority asks another node than the one that orders.
+        # The CA queries a different node than the one that orders.
         test_acme.start_authority(first, f"{nodes[2].address}:53")
         by_dns = {"acme_dns_provider": "gdnsd", "acme_dns_resolvers": [nodes[2].address], "acme_dns_wait": False}
         test_acme.want([first], acme_domains=[f"*.{ZONE}", ZONE], **by_dns, **ON)
@@ -116,8 +116,8 @@ class TestOwnServers:
 
     def test_a_challenge_may_begin_with_a_hyphen_and_must_be_in_the_zone(self, nodes: list[Node]) -> None:
         proof, program = "-" + "a" * 42, "/usr/local/lib/trivet/dns-challenge"
-        said = nodes[1].run(program, "present", f"_acme-challenge.www.{ZONE}.", proof).stdout
-        assert json.loads(said) == {"nodes": [node.name for node in nodes]}
+        response = nodes[1].run(program, "present", f"_acme-challenge.www.{ZONE}.", proof).stdout
+        assert json.loads(response) == {"nodes": [node.name for node in nodes]}
         assert proof in nodes[0].run("dig", "+short", f"@{FIRST}", "TXT", f"_acme-challenge.www.{ZONE}").stdout
         assert "CNAME" in nodes[1].run(program, "present", "_acme-challenge.shop.example.", proof).stdout
 
@@ -126,11 +126,11 @@ class TestProvider:
     @pytest.fixture(scope="class")
     @classmethod
     def nodes(cls, tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Node]]:
-        with names.watched(tmp_path_factory.mktemp("provider")) as found:
-            names.start_provider(found[2])
-            names.rewatch(found, **BY_UPDATE)
+        with names.watched(tmp_path_factory.mktemp("provider")) as cluster:
+            names.start_provider(cluster[2])
+            names.rewatch(cluster, **BY_UPDATE)
             seconds_until(at_provider, ALL)
-            yield found
+            yield cluster
 
     def test_a_dead_address_is_gone_in_time(self, nodes: list[Node]) -> None:
         names.address(nodes[1], "delete", FURTHER)
@@ -138,7 +138,7 @@ class TestProvider:
         names.address(nodes[1], "add", FURTHER)
         seconds_until(at_provider, ALL)
 
-    def test_a_writer_that_is_cut_off_hands_over(self, nodes: list[Node]) -> None:
+    def test_another_node_takes_over_from_an_isolated_writer(self, nodes: list[Node]) -> None:
         link(nodes[0], "cut")
         seconds_until(at_provider, ALL - {FIRST}, "the dead writer's unmoved address out of BIND")
         assert writers(nodes) == [False, True, False]
@@ -146,17 +146,17 @@ class TestProvider:
         seconds_until(at_provider, ALL)
         until(lambda: writers(nodes) == [True, False, False])
 
-    def test_a_node_alone_writes_nothing_though_it_reaches_the_provider(self, nodes: list[Node]) -> None:
+    def test_isolated_node_does_not_update_the_provider(self, nodes: list[Node]) -> None:
         for node in nodes[:2]:
             link(node, "cut")
         stays(at_provider, ALL, 2 * LONG_ENOUGH_SECONDS)
-        said = nodes[2].agent("dns", "status")
-        assert (said["dead"], said["writes"]) == ([FURTHER], False)
+        response = nodes[2].agent("dns", "status")
+        assert (response["dead"], response["writes"]) == ([FURTHER], False)
         for node in nodes[:2]:
             link(node, "joined")
         stays(at_provider, ALL, 2 * LONG_ENOUGH_SECONDS)
 
-    def test_a_server_that_hangs_is_told_of_and_tried_again(self, nodes: list[Node]) -> None:
+    def test_hanging_server_is_reported_and_retried(self, nodes: list[Node]) -> None:
         nodes[2].send("named", signal.SIGSTOP)
         names.address(nodes[1], "delete", FURTHER)
         until(lambda: "timed out after" in nodes[0].agent("dns", "status")["failure"])
@@ -176,7 +176,7 @@ class TestProvider:
             ({"dns_update_port": 5301}, "nsupdate to"),
         ],
     )
-    def test_a_refusal_says_why_and_changes_nothing(
+    def test_rejected_update_is_explained_and_changes_nothing(
         self, nodes: list[Node], wrong: dict[str, object], words: str
     ) -> None:
         names.rewatch(nodes[:1], **{**BY_UPDATE, "dns_further_addresses": [], **wrong})

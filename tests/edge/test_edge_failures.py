@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Edges while their parts and the nodes fail, and against the clock: `bin/test edge`. It needs idle cores, no lab."""
+"""Failures of edges and their nodes, and timing: `bin/test edge`. Needs idle cores, but no lab."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ NAMED = {name: {**variables, "edge_names": [FAR]} for name, variables in EDGES.i
 
 @pytest.fixture(scope="module")
 def machines(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Node]]:
-    with caches(tmp_path_factory.mktemp("edges"), shop, **{**WITH_EDGES, "edges": NAMED}) as found:
-        yield found
+    with caches(tmp_path_factory.mktemp("edges"), shop, **{**WITH_EDGES, "edges": NAMED}) as cluster:
+        yield cluster
 
 
 @pytest.fixture
@@ -50,7 +50,7 @@ def keep(edges: list[Node], name: str) -> None:
     until(lambda: {one.get(f"/{name}").found for one in edges} == {"HIT"})
 
 
-def test_a_save_is_on_all_edges_at_once(nodes: list[Node], edges: list[Node]) -> None:
+def test_purge_reaches_all_edges_within_a_second(nodes: list[Node], edges: list[Node]) -> None:
     seconds = []
     for number in range(200):
         keep(edges, name := f"saved{number}")
@@ -82,7 +82,7 @@ def test_an_edge_without_its_varnish_or_relay_fails_no_request(nodes: list[Node]
         assert edge.get("/killed").text == "new"
 
 
-def test_purges_come_while_a_node_is_gone(nodes: list[Node], edges: list[Node]) -> None:
+def test_purges_arrive_while_a_node_is_down(nodes: list[Node], edges: list[Node]) -> None:
     keep(edges, "gone")
     with load(lambda number: edges[number % 2].get(f"/echo?{number}")):
         for unit in ("haproxy", RELAY_UNIT):
@@ -96,7 +96,7 @@ def test_purges_come_while_a_node_is_gone(nodes: list[Node], edges: list[Node]) 
         nodes[2].start(RELAY_UNIT)
 
 
-def test_a_page_that_a_silent_node_was_making_comes_from_another(nodes: list[Node], edges: list[Node]) -> None:
+def test_request_to_an_unreachable_node_is_retried_on_another(nodes: list[Node], edges: list[Node]) -> None:
     edge, begun, silent = edges[0], threading.Event(), threading.Event()
 
     def slowly(_headers: object) -> Page:
@@ -111,16 +111,16 @@ def test_a_page_that_a_silent_node_was_making_comes_from_another(nodes: list[Nod
     shop.pages["/silent"] = slowly
     weigh(0)
     with ThreadPoolExecutor() as pool:
-        asked = pool.submit(edge.get, "/silent")
+        request = pool.submit(edge.get, "/silent")
         assert begun.wait(30)
         time.sleep(0.5)
         with cut(nodes[0], edge):
             weigh(1)
             silent.set()
-            assert asked.result(20).text == "made"
+            assert request.result(20).text == "made"
 
 
-def test_an_edge_that_is_cut_off_shows_what_it_has_and_catches_up(nodes: list[Node], edges: list[Node]) -> None:
+def test_isolated_edge_serves_its_cache_and_catches_up(nodes: list[Node], edges: list[Node]) -> None:
     edge = edges[0]
     keep([edge], "cut")
     with load(lambda _number: edge.get("/cut")):
@@ -134,7 +134,7 @@ def test_an_edge_that_is_cut_off_shows_what_it_has_and_catches_up(nodes: list[No
         until(lambda: edge.get("/cut").text == "new", 3)
 
 
-def test_a_name_leads_to_the_edges_that_serve_and_else_to_the_nodes(nodes: list[Node], edges: list[Node]) -> None:
+def test_name_resolves_to_healthy_edges_or_else_to_the_nodes(nodes: list[Node], edges: list[Node]) -> None:
     for node, gateway in zip(nodes, names.GATEWAYS, strict=True):
         node.configure("dns", dns_enabled=True, dns_zone=names.ZONE)
         names.address(node, "add", gateway)
@@ -149,7 +149,7 @@ def test_a_name_leads_to_the_edges_that_serve_and_else_to_the_nodes(nodes: list[
     edges[0].kill("haproxy")
     assert names.seconds_until(far, {edges[1].address}, "a dead edge out of every gdnsd") < 5
     with cut(edges[1], *nodes):
-        assert names.seconds_until(far, set(names.GATEWAYS), "the nodes in the place of the last edge") < 10
+        assert names.seconds_until(far, set(names.GATEWAYS), "the nodes replace the last edge") < 10
     edges[0].start_proxy()
     names.seconds_until(far, {one.address for one in edges})
     names.start_provider(nodes[2])

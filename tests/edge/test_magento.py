@@ -57,7 +57,7 @@ class Magento:
         return trivet("ssh", LAB, "--", "php", "-r", code, *words).stdout
 
     def get(self, target: str, gateway: int = 0, cookies: dict[str, str] | None = None, form: str = "") -> Answer:
-        """Ask as a browser, whose cookies are brought up to date."""
+        """Send a request like a browser, and update ``cookies``."""
         cookies = {} if cookies is None else cookies
         headers = {"Host": self.environment.domain, "Cookie": "; ".join(map("=".join, cookies.items()))}
         headers |= {"Content-Type": "application/x-www-form-urlencoded"} if form else {}
@@ -75,12 +75,12 @@ class Magento:
         until(lambda: {self.get(self.path, gateway).found for gateway in self.each} == {"HIT"})
 
     def save_and_read(self) -> float:
-        """Seconds from the end of a save until every gateway address has stopped showing the old page."""
+        """Save the product, and return how long any gateway address still served the old page."""
         self.keep()
         self.php("save", title := uuid.uuid4().hex)
         saved, old = time.monotonic(), 0.0
         for gateway in self.each:
-            # From when a page is asked for: the time in which the new one is made is not that of an old one.
+            # Measure from the start of the request: rendering the new page does not count as stale time.
             while (asked := time.monotonic()) and title not in self.get(self.path, gateway).text:
                 old = asked - saved
                 assert old < REPEAT_SECONDS[0] + DOWNSTREAM_DELAY_SECONDS
@@ -93,7 +93,7 @@ def shop() -> Magento:
     return Magento()
 
 
-def test_pages_are_kept_whole_and_magento_purges_them(shop: Magento) -> None:
+def test_pages_are_cached_and_magento_purges_them(shop: Magento) -> None:
     shop.keep()
     page = shop.get(shop.path)
     assert 'class="navigation"' in page.text and "<esi:" not in page.text and "Set-Cookie" not in page.headers
@@ -103,7 +103,7 @@ def test_pages_are_kept_whole_and_magento_purges_them(shop: Magento) -> None:
 
 
 def cookies_of(shop: Magento, name: str) -> dict[str, str]:
-    """Of a customer who has logged in, or of a guest."""
+    """Return the cookies of a logged-in customer, or of a guest."""
     cookies = {"form_key": RUN * 2}
     if name in CUSTOMERS:
         form = {**cookies, "login[username]": f"{name}@example.com", "login[password]": PASSWORD}
@@ -112,7 +112,7 @@ def cookies_of(shop: Magento, name: str) -> dict[str, str]:
     return cookies
 
 
-def test_no_guest_sees_the_price_that_graphql_told_a_session(shop: Magento) -> None:
+def test_guest_does_not_see_a_session_graphql_price(shop: Magento) -> None:
     price = "price_range{minimum_price{final_price{value}}}"
     query = f'{{{RUN.join("aa")}:products(filter:{{url_key:{{eq:"{shop.path[1:-5]}"}}}}){{items{{{price}}}}}}}'
     target, cookies = "/graphql?" + urlencode({"query": query}), cookies_of(shop, f"dora{RUN}")
@@ -124,16 +124,18 @@ def test_no_guest_sees_the_price_that_graphql_told_a_session(shop: Magento) -> N
 def test_a_profile_has_the_route_and_the_functions_of_magento(shop: Magento) -> None:
     if not shop.environment.variables.get("metrics_enabled"):
         pytest.skip("the lab has no metrics")
-    said = trivet("debug", "profile", LAB, shop.path, "--json").stdout
-    assert "catalog_product_view" in said and any("Magento\\" in one for one in json.loads(said)["profile"]["stacks"])
+    output = trivet("debug", "profile", LAB, shop.path, "--json").stdout
+    assert "catalog_product_view" in output and any(
+        "Magento\\" in one for one in json.loads(output)["profile"]["stacks"]
+    )
 
 
 def test_no_customer_sees_the_page_of_another(shop: Magento) -> None:
     def visit(name: str) -> Counter[str | None]:
-        cookies, found = cookies_of(shop, name), Counter[str | None]()
+        cookies, cache_states = cookies_of(shop, name), Counter[str | None]()
         end = time.monotonic() + SECONDS
         while time.monotonic() < end:
-            # A new address now and then, so that each of them is the first at times.
+            # Change the URL periodically, so that each customer is sometimes the first to request it.
             target, gateway = f"{shop.path}?round={time.monotonic() // 10}", random.choice(shop.each)
             if random.random() < 0.05:
                 shop.get(target, gateway, {key: value for key, value in cookies.items() if key != "X-Magento-Vary"})
@@ -144,14 +146,14 @@ def test_no_customer_sees_the_page_of_another(shop: Magento) -> None:
             price = re.findall(r'data-price-amount="([\d.]+)"\s+data-price-type="finalPrice"', page.text)[0]
             assert price == PRICES[CUSTOMERS.get(name, 0)]
             assert page.found == "UNCACHEABLE" or not any(other in page.text for other in CUSTOMERS)
-            found[page.found] += 1
+            cache_states[page.found] += 1
             time.sleep(0.05)
-        return found
+        return cache_states
 
     with ThreadPoolExecutor(len(CUSTOMERS) + 1) as pool:
         seen = list(pool.map(visit, [*CUSTOMERS, "guest"]))
     print(sum(seen, Counter()))
-    assert all(found["HIT"] > found["MISS"] for found in seen)
+    assert all(cache_states["HIT"] > cache_states["MISS"] for cache_states in seen)
 
 
 def catalogue(shop: Magento) -> list[str]:
@@ -162,17 +164,17 @@ def catalogue(shop: Magento) -> list[str]:
 
 
 def hit_rate(shop: Magento, pages: list[str], during: Callable[[], object]) -> float:
-    found = Counter[str | None]()
+    cache_states = Counter[str | None]()
 
     def visit(number: int) -> Answer:
         answer = shop.get(random.choice(pages), number)
-        found[answer.found] += 1
+        cache_states[answer.found] += 1
         return answer
 
     with load(visit, customers=2):
         during()
-    print(f"{len(pages)} pages: {found}")
-    return found["HIT"] / found.total()
+    print(f"{len(pages)} pages: {cache_states}")
+    return cache_states["HIT"] / cache_states.total()
 
 
 def test_most_pages_are_hits_while_orders_and_saves_go_on(shop: Magento) -> None:
@@ -198,19 +200,19 @@ def test_wanted_pages_are_warm_after_a_flush(shop: Magento) -> None:
     assert [page for page in pages if shop.get(page).found != "HIT"] == []
 
 
-def test_the_commands_tell_and_purge(shop: Magento) -> None:
-    def said(verb: str, *words: str) -> str:
+def test_cache_commands_explain_and_purge(shop: Magento) -> None:
+    def cache(verb: str, *words: str) -> str:
         return trivet("cache", verb, LAB, *words).stdout
 
-    assert shop.tag in json.loads(said("why", shop.path, "--json"))["tags"]
-    assert "not cached: cache_uncached_paths has /checkout/" in said("why", "/checkout/cart/")
+    assert shop.tag in json.loads(cache("why", shop.path, "--json"))["tags"]
+    assert "not cached: cache_uncached_paths has /checkout/" in cache("why", "/checkout/cart/")
     shop.keep()
-    assert all(json.loads(said("purge", shop.path, "--json"))["purged"].values())
+    assert all(json.loads(cache("purge", shop.path, "--json"))["purged"].values())
     assert shop.get(shop.path).found == "MISS"
-    assert sum(node["hits"] for node in json.loads(said("status", "--json"))) > 0
+    assert sum(node["hits"] for node in json.loads(cache("status", "--json"))) > 0
 
 
-def test_kept_pages_outlast_all_web_servers(shop: Magento) -> None:
+def test_cached_pages_survive_the_loss_of_all_web_servers(shop: Magento) -> None:
     shop.keep()
     names = [node.name for node in shop.environment.nodes]
     with load(lambda number: shop.get(shop.path, number), customers=1):
@@ -228,7 +230,7 @@ def test_kept_pages_outlast_all_web_servers(shop: Magento) -> None:
     until(lambda: healthy(LAB))
 
 
-def test_a_lost_node_costs_seconds_and_comes_back_with_no_old_page(shop: Magento) -> None:
+def test_lost_node_fails_over_quickly_and_returns_without_stale_pages(shop: Magento) -> None:
     lost = shop.environment.nodes[2].name
     shop.keep()
 
@@ -243,7 +245,7 @@ def test_a_lost_node_costs_seconds_and_comes_back_with_no_old_page(shop: Magento
     try:
         until(lambda: all(map(answers, shop.each)), 60)
         print(f"every gateway address answers after {time.monotonic() - began:.1f} s")
-        # The node's return hands its address over, under this load.
+        # The gateway address moves back under this load when the node returns.
         with load(lambda number: shop.get(shop.path, number), customers=1):
             print("seconds of an old page:", shop.save_and_read())
             shop.php("save", title := uuid.uuid4().hex)
@@ -262,7 +264,7 @@ def test_a_lost_node_costs_seconds_and_comes_back_with_no_old_page(shop: Magento
 
 @pytest.mark.parametrize("change", ["redeploy", "rollback", "node restart --all"])
 def test_a_change_fails_no_request(shop: Magento, change: str) -> None:
-    """By the change's own probe: that of a deploy waits for as long as the hook may hold a request."""
+    """Use the change's own probe: a deploy's probe waits as long as the hook may hold a request."""
     shop.keep()
     with ThreadPoolExecutor(1) as pool:
         changed = pool.submit(trivet, *change.split(), LAB, "--yes", "--probe", str(RATE), timeout=1800)

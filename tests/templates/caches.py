@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The nodes of :mod:`tests.templates.edge` with their page caches, and pages as Magento answers them."""
+"""The nodes of :mod:`tests.templates.edge` with page caches, and responses with Magento's headers."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ def tagged(text: str, tags: str, *more: tuple[str, str]) -> Page:
 
 
 def varnish(node: Node, target: str, headers: Mapping[str, str] | None = None) -> Answer:
-    """Ask one node's Varnish, as any HAProxy would."""
-    given = {"X-Forwarded-Proto": "http", "X-Trivet-Client": CLIENT, **(headers or {})}
-    return ask(HTTPConnection(node.address, PORT.default, timeout=60), "GET", target, given)
+    """Send a request to one node's Varnish, as HAProxy would."""
+    request_headers = {"X-Forwarded-Proto": "http", "X-Trivet-Client": CLIENT, **(headers or {})}
+    return ask(HTTPConnection(node.address, PORT.default, timeout=60), "GET", target, request_headers)
 
 
 def purge(node: Node, *tags: str, pattern: str = "") -> list[str]:
-    """Purge as the Magento of a node does; the nodes that have done it."""
+    """Send a purge as Magento does on a node. Return the nodes that applied it."""
     headers = {"X-Magento-Tags-Pattern": pattern or "|".join(f"((^|,){tag}(,|$))" for tag in tags)}
     with network(node.process):
         answer = ask(HTTPConnection("127.0.0.1", PURGE_PORT.default, timeout=60), "PURGE", "/", headers)
@@ -36,12 +36,12 @@ def purge(node: Node, *tags: str, pattern: str = "") -> list[str]:
 
 
 def kept(nodes: Sequence[Node], target: str, headers: Mapping[str, str] | None = None) -> None:
-    """Have a page on nodes."""
+    """Wait until the page is cached on all the nodes."""
     until(lambda: {varnish(node, target, headers).found for node in nodes} == {"HIT"})
 
 
 def settle(nodes: Sequence[Node], shop: Shop) -> None:
-    """Wait until every cache is used, hears of purges, and copies from every other."""
+    """Wait until every cache is in use, receives purges, and copies pages from its peers."""
     until(lambda: all(node.uses(name) == len(nodes) for node in nodes for name in ("web", "cache", "purge")))
     shop.pages["/settled"] = lambda _: tagged("", "settled")
 
@@ -72,7 +72,7 @@ WITH_EDGES = {
 
 
 def follows(edges: Sequence[Node], shop: Shop) -> None:
-    """Wait until edges keep pages, and use all nodes."""
+    """Wait until the edges cache pages and use all nodes."""
     shop.pages["/follows"] = lambda _: tagged("", "follows")
     for one in edges:
         until(lambda one=one: (one.uses("cache"), one.uses("nodes")) == (1, 3))

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Renders what the roles write, without a host: by Ansible's own templating, with the inventories of Trivet.
+"""Render the roles' files without a host, using Ansible's templating and Trivet's inventories.
 
-The scenario is production with three nodes, or integration with one; the facts of the nodes are made up here.
+The inventory is production (three nodes) or integration (one node), with fake facts.
 """
 
 from __future__ import annotations
@@ -35,12 +35,12 @@ from ansible_collections.trivet.commerce.plugins.action.files import ActionModul
 
 ROOT = Path(__file__).resolve().parents[2]
 INVENTORIES = ROOT / "inventories"
-# Two roles are played on no node: tests/push and tests/edge try them.
+# These two roles do not run on nodes; tests/push and tests/edge cover them.
 ROLES = sorted({path.parent.name for path in (ROOT / "roles").glob("*/defaults")} - {"grid", "edge"})
 
-# As long as generated ones, and told apart by their names.
+# As long as generated secrets, and identifiable by name.
 DEMO = yaml.safe_load((ROOT / "demo" / "store" / "application.yml").read_text(encoding="utf-8"))["trivet_application"]
-NAMES = (*DEMO["secrets"], *PLATFORM_SECRETS, *(name for contract in SPECS for name in contract.secrets))
+NAMES = (*DEMO["secrets"], *PLATFORM_SECRETS, *(name for spec in SPECS for name in spec.secrets))
 SECRETS = {name: f"{name}-0123456789" for name in NAMES}
 FACTS: dict[str, Any] = {
     "default_ipv4": {"interface": "eth0"},
@@ -50,7 +50,7 @@ FACTS: dict[str, Any] = {
     "distribution_major_version": "12",
     "packages": {},
 }
-# What tasks of the roles have registered by the time they render.
+# Variables that the roles' tasks register before they render.
 REGISTERED: dict[str, Any] = {
     "__base_look": {"stdout": "", "stdout_lines": []},
     "__search_look": {"stdout": "map_count 262144", "stdout_lines": ["map_count 262144"]},
@@ -122,7 +122,7 @@ class Environment:
         return str(self.host_variables[node]["trivet_address"])
 
     def scope(self, role: str, node: str, **overrides: Any) -> dict[str, Any]:
-        """The variables of a task of the role on the node, in Ansible's order of precedence, not templated yet."""
+        """Return the untemplated variables of the role on the node, in Ansible's order of precedence."""
         folder = ROOT / "roles" / role
         return {
             **self._file(folder / "defaults" / "main.yml"),
@@ -138,12 +138,12 @@ class Environment:
         return (self.loader.load_from_file(str(path), trusted_as_template=True) or {}) if path.exists() else {}
 
     def value(self, role: str, node: str, expression: str, **overrides: Any) -> Any:
-        """What a variable of the role is on the node."""
+        """Evaluate an expression with the role's variables on the node."""
         templar = Templar(loader=self.loader, variables=self.scope(role, node, **overrides))
         return templar.evaluate_expression(trust_as_template(expression))
 
     def written(self, role: str, node: str | None = None, **overrides: Any) -> dict[str, Written]:
-        """Every file that the role's configure.yml writes on a node, by destination.
+        """Return the files that the role's configure.yml writes on a node, by destination.
 
         Args:
             node: by default the first one.
@@ -157,22 +157,22 @@ class Environment:
         return self._known[role, node]
 
     def render(self, role: str, node: str, **overrides: Any) -> dict[str, Written]:
-        """As :meth:`written`, anew at each call."""
+        """Like :meth:`written`, but without caching."""
         scope = self.scope(role, node, **overrides)
-        found: dict[str, Written] = {}
+        files: dict[str, Written] = {}
         for task in self._file_tasks(role):
             variables = {**scope, **task.get("vars", {})}
             templar = Templar(loader=self.loader, variables=variables)
             for entry in templar.template(task["trivet.commerce.files"].get("files", [])):
                 written = self._rendered(ROOT / "roles" / role, dict(entry), templar, variables)
-                found[written.dest] = written
-        return found
+                files[written.dest] = written
+        return files
 
     def _file_tasks(self, role: str, tasks: str = "configure.yml") -> Iterator[Any]:
         for task in self._file(ROOT / "roles" / role / "tasks" / tasks):
             if "ansible.builtin.import_tasks" in task:
                 yield from self._file_tasks(role, task["ansible.builtin.import_tasks"])
-            # The one with a condition marks a pending restart: it depends on what the daemon does.
+            # The conditional task marks a pending restart, which depends on the daemon's state.
             elif "trivet.commerce.files" in task and "when" not in task:
                 yield task
 
@@ -220,7 +220,7 @@ def integration(tmp_path_factory: pytest.TempPathFactory) -> Environment:
 
 @pytest.fixture(scope="session")
 def sized(tmp_path_factory: pytest.TempPathFactory) -> Callable[[int, int], Environment]:
-    """Three nodes with so many CPUs and MiB."""
+    """A factory for three nodes with the given CPUs and memory in MiB."""
 
     def make(cpus: int, memory_mib: int) -> Environment:
         facts = {**FACTS, "processor_nproc": cpus, "memtotal_mb": memory_mib}
@@ -246,16 +246,16 @@ def daemons(production: Environment) -> Daemons:
 
 @pytest.fixture(scope="session")
 def daemons_of_trixie(on_trixie: Environment) -> Daemons:
-    """The same of Debian 13."""
+    """Like ``daemons``, for Debian 13."""
     return daemons_of(on_trixie, TRIXIE)
 
 
 def daemons_of(environment: Environment, release: Release) -> Daemons:
-    """The root for an environment, made when it is not there."""
+    """Return the Debian root for an environment, building it if necessary."""
     roles = ["base", "haproxy", "gateway", "database", "nginx", "php_fpm", "redis", "rabbitmq"]
     node = environment.nodes[0]
     packages = [str(name) for role in roles for name in environment.value(role, node, f"{role}_packages")]
-    made = Daemons(release.name, packages)
-    with made.locked():
-        made.ensure()
-    return made
+    root = Daemons(release.name, packages)
+    with root.locked():
+        root.ensure()
+    return root

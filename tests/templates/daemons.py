@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The daemons themselves check what the templates make: a Debian root with their packages, made once and kept.
+"""A cached Debian root in which the real daemons validate the rendered templates.
 
-Each command runs in a chroot with an empty network of its own, so that a check may bind addresses and load nothing.
+Each command runs in a chroot with an isolated network, so that it can bind addresses without affecting the host.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ CHECK_SECONDS = 60
 
 
 def remove_unfinished(staged: Path) -> None:
-    """Remove what a killed run left: first what it had mounted there, so that nothing outside is emptied."""
+    """Remove the leftovers of a killed run. Unmount first, so that nothing outside is deleted."""
     mounts = [line.split()[1] for line in Path("/proc/self/mounts").read_text(encoding="utf-8").splitlines()]
     for mount in reversed([mount for mount in mounts if Path(mount).is_relative_to(staged)]):
         run(["umount", "--lazy", mount])
@@ -37,8 +37,8 @@ class Daemons:
     """A root directory with the packages of the roles.
 
     Args:
-        release: name of its release of Debian.
-        packages: what is installed in it; another list is another root.
+        release: The Debian release name.
+        packages: The packages to install; each list gets its own root.
     """
 
     def __init__(self, release: str, packages: Sequence[str]) -> None:
@@ -49,14 +49,14 @@ class Daemons:
 
     @contextmanager
     def locked(self) -> Iterator[None]:
-        """Keep every other process from the root meanwhile: it is one for all that run tests on this machine."""
+        """Lock the root, which all test processes on this machine share."""
         self.root.parent.mkdir(parents=True, exist_ok=True)
         with self.root.with_name(self.root.name + ".lock").open("w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             yield
 
     def ensure(self) -> None:
-        """Make the root when it is not there yet, under the lock; takes one to three minutes."""
+        """Build the root if it is missing, in one to three minutes. The caller holds the lock."""
         if self.root.is_dir():
             return
         staged = self.root.with_name(self.root.name + ".part")
@@ -87,7 +87,7 @@ class Daemons:
     def check(self, command: str, address: str, seconds: float = CHECK_SECONDS) -> subprocess.CompletedProcess[str]:
         """Run a shell command in the root, on a network that has nothing but ``eth0`` with an address.
 
-        What it leaves running or mounted ends with it.
+        Its processes and mounts are removed when it exits.
         """
         network = (
             "ip link set lo up && ip link add eth0 type veth peer name peer0 && ip link set eth0 up && "

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three nodes that have nothing but their front: HAProxy, Varnish, lego and the agent, with the files of the roles.
+"""Three nodes that run only HAProxy, Varnish, lego and the agent, with the roles' files.
 
-Each node has a network and a copy of a Debian root of its own. The thread of the tests is on their switch, from which
-no way leads out. A stand-in for the shop answers in the place of each nginx.
+Each node has its own network namespace and copy of a Debian root. The test thread is attached to their isolated
+switch. A fake shop replaces each nginx.
 """
 
 from __future__ import annotations
@@ -57,16 +57,16 @@ echo ready; cat; exit
 
 
 def until(condition: Callable[[], object], seconds: float = 180) -> None:
-    """Wait for something; as long as a busy machine may need."""
+    """Wait for a condition. The default timeout allows for a busy machine."""
     end = time.monotonic() + seconds
     while not condition():
-        assert time.monotonic() < end, f"not within {seconds} s"
+        assert time.monotonic() < end, f"timed out after {seconds} s"
         time.sleep(0.1)
 
 
 @contextmanager
 def network(of_process: int | None = None) -> Iterator[None]:
-    """Have this thread in the network of a process, or in a new one."""
+    """Move this thread into the network namespace of a process, or into a new one."""
     with Path("/proc/thread-self/ns/net").open() as former:
         if of_process is None:
             assert LIBC.unshare(NEW_NETWORK) == 0
@@ -85,7 +85,7 @@ def ip(*commands: str) -> None:
 
 @dataclass
 class Page:
-    """What the shop answers."""
+    """A response of the fake shop."""
 
     text: str = ""
     headers: Sequence[tuple[str, str]] = ()
@@ -94,7 +94,7 @@ class Page:
 
 @dataclass
 class Answer:
-    """What a customer gets."""
+    """The response that a client receives."""
 
     status: int
     headers: Message
@@ -106,7 +106,7 @@ class Answer:
 
 
 class Shop:
-    """Pages by their paths. Any other path answers with the headers of its request."""
+    """A fake shop with pages by path. Any other path echoes the request headers."""
 
     def __init__(self) -> None:
         self.pages: dict[str, Callable[[Message], Page]] = {}
@@ -124,7 +124,7 @@ class Shop:
             server_bind = TCPServer.server_bind
 
             def handle_error(self, *_arguments: object) -> None:
-                """A health check does not wait for the end."""
+                """Ignore errors: health checks disconnect early."""
 
         class Handler(BaseHTTPRequestHandler):
             def do_GET(self) -> None:
@@ -161,14 +161,14 @@ def ask(connection: http.client.HTTPConnection, method: str, target: str, header
 
 
 class Node:
-    """One of the three. All that runs on it ends with the process of the tests."""
+    """A simulated node. Its processes end with the test process."""
 
     def __init__(self, environment: Environment, name: str, debian: Path, folder: Path) -> None:
         self.name, self.address, self._environment = name, environment.address(name), environment
         self._folder = folder / name
         self._folder.mkdir()
-        words = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "sh", "-c", MACHINE]
-        self._machine = subprocess.Popen([*words, debian, self._folder], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        argv = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "sh", "-c", MACHINE]
+        self._machine = subprocess.Popen([*argv, debian, self._folder], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         assert self._machine.stdout and self._machine.stdout.readline() == b"ready\n"
         self.process = self._machine.pid
         self.root = Path(f"/proc/{self.process}/root{self._folder}/root")
@@ -194,11 +194,16 @@ class Node:
         path.chmod(mode)
 
     def files(self, role: str, **variables: Any) -> dict[str, Written]:
-        given = {"base_debian_release": RELEASE.name, "trivet_domains": [DOMAIN], "haproxy_maxconn": 200, **variables}
+        overrides = {
+            "base_debian_release": RELEASE.name,
+            "trivet_domains": [DOMAIN],
+            "haproxy_maxconn": 200,
+            **variables,
+        }
         if self.name in self._environment.edges:
-            # Role edge plays the cache with its own variables.
-            given = {**yaml.safe_load((ROOT / "roles/edge/defaults/main.yml").read_text()), **given}
-        return self._environment.written(role, self.name, **given)
+            # The edge role runs the cache role with its own variables.
+            overrides = {**yaml.safe_load((ROOT / "roles/edge/defaults/main.yml").read_text()), **overrides}
+        return self._environment.written(role, self.name, **overrides)
 
     def configure(self, role: str, **variables: Any) -> None:
         """Write the files of a role."""
@@ -214,9 +219,9 @@ class Node:
         return subprocess.run(self._inside(*words), capture_output=True, text=True, timeout=300, check=False)
 
     def agent(self, *words: str) -> dict[str, Any]:
-        done = self.run("trivet-agent", *words)
-        assert done.stdout, done.stderr
-        return dict(json.loads(done.stdout))
+        result = self.run("trivet-agent", *words)
+        assert result.stdout, result.stderr
+        return dict(json.loads(result.stdout))
 
     def command_of(self, name: str) -> str:
         unit = self.root / f"etc/systemd/system/{name}.service"
@@ -227,9 +232,9 @@ class Node:
         """Start a command, by default that of the unit of this name."""
         command = command or self.command_of(name)
         with self._folder.with_suffix(f".{name}.log").open("a") as log:
-            words = self._inside("sh", "-c", f"exec {command}")
+            argv = self._inside("sh", "-c", f"exec {command}")
             self._running[name] = subprocess.Popen(
-                words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True
+                argv, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True
             )
 
     def start_proxy(self) -> None:
@@ -243,7 +248,7 @@ class Node:
         self._running.pop(name).wait()
 
     def used_seconds(self, *names: str) -> float:
-        """Processor time of what was started."""
+        """Return the CPU time of the named processes."""
         sessions = ",".join(str(self._running[name].pid) for name in names)
         processes = subprocess.check_output(["ps", "-o", "pid=", "-s", sessions], text=True).split()
         fields = [Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split() for process in processes]
@@ -258,7 +263,7 @@ class Node:
             os.close(folder)
 
     def uses(self, backend: str) -> int:
-        """How many servers have passed the checks of its HAProxy."""
+        """Count the backend's servers that pass HAProxy's health checks."""
         try:
             return sum(server.status == "UP" for server in parse_stat(self.proxy(stat_command(backend))))
         except RuntimeError:
@@ -273,7 +278,7 @@ class Node:
         tls: bool = False,
         source: str = CLIENT,
     ) -> Answer:
-        """Ask as a customer."""
+        """Send a request as a client."""
         options: dict[str, Any] = {"timeout": 60, "source_address": (source, 0)}
         if tls:
             connection = http.client.HTTPSConnection(self.address, context=UNVERIFIED, **options)
@@ -290,7 +295,7 @@ def machines(
     edges: Mapping[str, Mapping[str, Any]] | None = None,
     **variables: Any,
 ) -> Iterator[list[Node]]:
-    """Nodes with the files of some roles, and then the edges with theirs. Nothing runs on them."""
+    """Create nodes with the files of some roles, followed by the edges. Start nothing on them."""
     debian = Daemons(RELEASE.name, packages)
     with debian.locked():
         debian.ensure()
@@ -318,7 +323,7 @@ def machines(
 
 @contextmanager
 def edge(folder: Path, shop: Shop, roles: Sequence[str], count: int = 3, **variables: Any) -> Iterator[list[Node]]:
-    """Nodes with the files of some roles, whose HAProxy runs."""
+    """Create nodes with the files of some roles, and start HAProxy on them."""
     with machines(folder, PACKAGES, roles, count, **variables) as nodes, ExitStack() as stack:
         for node in nodes[:count]:
             with network(node.process):
@@ -331,18 +336,18 @@ def edge(folder: Path, shop: Shop, roles: Sequence[str], count: int = 3, **varia
 
 @contextmanager
 def load(request: Callable[[int], Answer], customers: int = 4) -> Iterator[None]:
-    """Customers ask meanwhile, each up to 50 times a second. None of them may fail."""
+    """Run clients in the background, each at up to 50 requests per second. No request may fail."""
     results: list[object] = []
     over = threading.Event()
 
-    def go_on() -> None:
+    def run_client() -> None:
         while not over.wait(0.02):
             try:
                 results.append(request(len(results)).status)
             except (OSError, http.client.HTTPException) as problem:
                 results.append(repr(problem))
 
-    threads = [threading.Thread(target=go_on) for _ in range(customers)]
+    threads = [threading.Thread(target=run_client) for _ in range(customers)]
     for thread in threads:
         thread.start()
     try:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""In the place of PHP-FPM: answers each request with the parameters that it got, as JSON.
+"""A fake PHP-FPM that returns each request's FastCGI parameters as JSON.
 
-Each ``answer`` of the query is a header of the answer, as ``?answer=Cache-Control:max-age=60``.
+Each ``answer`` query parameter becomes a response header, as in ``?answer=Cache-Control:max-age=60``.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ def _pairs(data: bytes) -> Iterator[tuple[str, str]]:
 
 @contextmanager
 def responder(path: Path) -> Iterator[None]:
-    """Answer at a socket, until the end of the block."""
+    """Serve on a Unix socket until the block ends."""
     path.unlink(missing_ok=True)
     with socketserver.ThreadingUnixStreamServer(str(path), _Handler) as server:
         path.chmod(0o666)

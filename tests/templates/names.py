@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes with watchers, and gdnsd or a provider's BIND. The tests move the gateway addresses, as keepalived would."""
+"""Nodes with DNS watchers, and gdnsd or a provider's BIND. Tests move the gateway addresses as keepalived would."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from trivet.node.specs.dns import WATCHER_UNIT
 
 GATEWAYS = ("192.0.2.21", "192.0.2.22", "192.0.2.23")
 FURTHER = "192.0.2.99"
-"""The second node answers there, as another machine would."""
+"""An additional address. The second node serves it in place of another machine."""
 ALL = {*GATEWAYS, FURTHER}
 ZONE, WWW = "edge.shop.example", "www.edge.shop.example"
 ON = {"dns_enabled": True, "dns_zone": ZONE, "dns_names": [WWW], "dns_further_addresses": [FURTHER]}
@@ -43,7 +43,7 @@ RECORDS = f"$TTL 60\n@ SOA ns root 1 60 60 60 60\n@ NS ns\nns A {PROVIDER}\nwww 
 
 
 def addresses(server: str, name: str = WWW, port: int = 53) -> set[str] | None:
-    """The A records in a server's answer; None without an answer."""
+    """Return the A records from a server, or None if it does not respond."""
     question = b"".join(bytes([len(label)]) + label for label in f"{name}.".encode().split(b".")) + b"\0\1\0\1"
     with socket.socket(type=socket.SOCK_DGRAM) as connection:
         connection.settimeout(2)
@@ -53,7 +53,7 @@ def addresses(server: str, name: str = WWW, port: int = 53) -> set[str] | None:
             answer = connection.recv(512)
         except OSError:
             return None
-    # Each has a pointer for its name, and so 16 bytes.
+    # Each record has a compressed name, so it is 16 bytes long.
     first, count = 12 + len(question), int.from_bytes(answer[6:8])
     return {socket.inet_ntoa(answer[end - 4 : end]) for end in range(first + 16, first + 16 * count + 1, 16)}
 
@@ -67,13 +67,13 @@ def at(nodes: Sequence[Node]) -> Callable[[], list[set[str] | None]]:
 
 
 def seconds_until(ask: Callable[[], list[set[str] | None]], wanted: set[str], what: str = "") -> float:
-    """Until every server answers just these. No answer may be empty meanwhile."""
+    """Return the seconds until every server returns exactly these addresses. No response may be empty."""
     began = time.monotonic()
 
     def has_them() -> bool:
-        found = ask()
-        assert set() not in found
-        return found == [wanted] * len(found)
+        responses = ask()
+        assert set() not in responses
+        return responses == [wanted] * len(responses)
 
     until(has_them, 90)
     seconds = time.monotonic() - began
@@ -85,13 +85,13 @@ def seconds_until(ask: Callable[[], list[set[str] | None]], wanted: set[str], wh
 def stays(ask: Callable[[], list[set[str] | None]], wanted: set[str], seconds: float) -> None:
     end = time.monotonic() + seconds
     while time.monotonic() < end:
-        found = ask()
-        assert found == [wanted] * len(found)
+        responses = ask()
+        assert responses == [wanted] * len(responses)
         time.sleep(0.1)
 
 
 def address(node: Node, verb: str, *which: str) -> None:
-    """Put addresses on a node's interface, or take them away."""
+    """Add addresses to a node's interface, or delete them."""
     with network(node.process):
         ip(*(f"address {verb} {one}/32 dev eth0" for one in which))
 
@@ -104,7 +104,7 @@ def start_provider(node: Node) -> None:
 
 
 def rewatch(nodes: Sequence[Node], **variables: Any) -> None:
-    """Other settings for watchers that run."""
+    """Reconfigure and restart the watchers."""
     for node in nodes:
         node.configure("dns", **variables)
     for node in nodes:
@@ -114,7 +114,7 @@ def rewatch(nodes: Sequence[Node], **variables: Any) -> None:
 
 @contextmanager
 def watched(folder: Path, **variables: Any) -> Iterator[list[Node]]:
-    """Three nodes, each with its own gateway address, whose watcher and gdnsd run."""
+    """Start three nodes, each with its own gateway address, watcher and gdnsd."""
     with edge(folder, Shop(), ["agent", "dns"], **{**ON, **variables}) as nodes:
         for node in nodes:
             start_server(node)
@@ -134,7 +134,7 @@ def watched(folder: Path, **variables: Any) -> Iterator[list[Node]]:
 
 
 def start_server(node: Node) -> None:
-    """As Debian's unit does: under its own account."""
+    """Start gdnsd under its own account, as Debian's unit does."""
     node.run("install", "-d", "-o", "gdnsd", "-m", "0700", "/run/gdnsd").check_returncode()
     capability = "--inh-caps=+net_bind_service --ambient-caps=+net_bind_service"
     node.start("gdnsd", f"setpriv --reuid=gdnsd --regid=gdnsd --clear-groups {capability} gdnsd start")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run beside a broker: what its definitions do to messages whose consumers end, again and again.
+"""Test what a broker's definitions do with messages whose consumers disconnect repeatedly.
 
-Prints JSON. Nothing here is a test; ``test_rabbitmq_broker.py`` runs it in a root of each release.
+``test_rabbitmq_broker.py`` runs this script next to the broker of each Debian release, and reads its JSON output.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ CONSUMERS = 30
 START_SECONDS = 300.0
 LARGE_BYTES = 20 * 2**20
 RETURNS = 25
-"""More than the limit that RabbitMQ 4 has unless it is told one."""
+"""More than RabbitMQ 4's default delivery limit."""
 
 
 def connect() -> pika.BlockingConnection:
@@ -49,9 +49,9 @@ def publish(queue: str, count: int, more: bytes = b"") -> None:
 
 
 def end_a_consumer(queue: str, *, handles_one: bool) -> list[bytes]:
-    """Have one begin and end; what it has handled.
+    """Start and stop a consumer. Return the messages that it handled.
 
-    As with Magento's consumers nothing limits what is sent ahead, so that all messages come back when it ends.
+    Like Magento's consumers it has no prefetch limit, so all messages are requeued when it stops.
     """
     connection = connect()
     channel = connection.channel()
@@ -65,27 +65,27 @@ def end_a_consumer(queue: str, *, handles_one: bool) -> list[bytes]:
 def left(queue: str) -> list[bytes]:
     connection = connect()
     channel = connection.channel()
-    found = []
+    bodies = []
     method, _, body = channel.basic_get(queue, auto_ack=True)
     while method is not None:
-        found.append(body)
+        bodies.append(body)
         method, _, body = channel.basic_get(queue, auto_ack=True)
     connection.close()
-    return found
+    return bodies
 
 
 def set_policy(queue: str, definition: str) -> None:
-    """Set a policy of the application's own, which takes the place of Trivet's."""
+    """Set an application policy, which overrides Trivet's."""
     name, host = f'<<"{queue}">>', f'<<"{DEFINITIONS.virtual_host}">>'
     BROKER.evaluate(f'rabbit_policy:set({host}, {name}, {name}, [{definition}], 5, <<"queues">>, <<"me">>)', 20.0)
 
 
 def counted(seconds: float, count: int) -> int:
-    """The dead letters as ``status`` has them, which a broker counts every five seconds."""
+    """Return the dead letter count from ``status``, which the broker updates every five seconds."""
     end = time.monotonic() + seconds
-    while (found := int(BROKER.evaluate(queries.STATUS, 20.0)["dead_letters"])) != count and time.monotonic() < end:
+    while (reported := int(BROKER.evaluate(queries.STATUS, 20.0)["dead_letters"])) != count and time.monotonic() < end:
         time.sleep(0.5)
-    return found
+    return reported
 
 
 def main() -> None:
@@ -95,25 +95,25 @@ def main() -> None:
             if BROKER.evaluate("rabbit:is_running()", 5.0):
                 break
         time.sleep(0.5)
-    said: dict[str, Any] = {"changed": DEFINITIONS.apply(BROKER), "changed_again": DEFINITIONS.apply(BROKER)}
+    results: dict[str, Any] = {"changed": DEFINITIONS.apply(BROKER), "changed_again": DEFINITIONS.apply(BROKER)}
     publish("large", 1, b"x" * LARGE_BYTES)
-    said["large"] = len(left("large"))
+    results["large"] = len(left("large"))
     publish("orders", MESSAGES)
     handled = [body for _ in range(CONSUMERS) for body in end_a_consumer("orders", handles_one=True)]
-    said["orders"] = len({*handled, *left("orders")})
+    results["orders"] = len({*handled, *left("orders")})
     set_policy("own-policy", '{<<"max-length">>, 1000}')
     publish("own-policy", MESSAGES)
     for _ in range(RETURNS):
         end_a_consumer("own-policy", handles_one=False)
-    said["own_policy"] = len(left("own-policy"))
-    if "dead letter queue" in said["changed"]:
+    results["own_policy"] = len(left("own-policy"))
+    if "dead letter queue" in results["changed"]:
         set_policy("soon", f'{{<<"delivery-limit">>, 2}}, {{<<"dead-letter-exchange">>, <<"{NAME}">>}}')
         publish("soon", MESSAGES)
         for _ in range(4):
             end_a_consumer("soon", handles_one=False)
-        said["counted"] = counted(15.0, MESSAGES)
-        said["set_aside"] = len(left(NAME))
-    print(json.dumps(said))
+        results["counted"] = counted(15.0, MESSAGES)
+        results["set_aside"] = len(left(NAME))
+    print(json.dumps(results))
 
 
 if __name__ == "__main__":

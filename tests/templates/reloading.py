@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run beside HAProxy and the agent: what becomes of sessions with the database that a reload has left behind.
+"""Test what happens to database sessions that remain in an old HAProxy worker after a reload.
 
-One MariaDB answers at the addresses of all nodes. Nothing here is a test; ``test_proxy_reload.py`` runs it in a root
-of each release, and reads what it prints.
+One MariaDB listens on the addresses of all nodes. ``test_proxy_reload.py`` runs this script next to HAProxy and the
+agent of each Debian release, and reads its output.
 """
 
 from __future__ import annotations
@@ -36,15 +36,15 @@ def soon(condition: Callable[[], object]) -> bool:
 
 
 def session(port: int) -> subprocess.Popen[bytes]:
-    """A client in a long statement."""
-    words = ["mariadb", "--no-defaults", "--skip-ssl", "--host=127.0.0.1", f"--port={port}", "--unbuffered", "-Ne"]
-    client = subprocess.Popen([*words, "SELECT 1; DO SLEEP(600)"], stdout=subprocess.PIPE)
+    """Start a client that runs a long statement."""
+    argv = ["mariadb", "--no-defaults", "--skip-ssl", "--host=127.0.0.1", f"--port={port}", "--unbuffered", "-Ne"]
+    client = subprocess.Popen([*argv, "SELECT 1; DO SLEEP(600)"], stdout=subprocess.PIPE)
     assert client.stdout and client.stdout.readline()
     return client
 
 
 def reload() -> None:
-    """What the unit does."""
+    """Reload HAProxy as its systemd unit does."""
     before = Runtime().ask("show info").split("\nPid: ")[1].split()[0]
     command.run_save(argparse.Namespace(), {})
     os.kill(int(Path("/run/haproxy.pid").read_text()), signal.SIGUSR2)
@@ -63,7 +63,7 @@ def main() -> None:
     print("outlive the reload:", writes.poll() is None and reads.poll() is None)
     print("in flight:", command.in_flight(Runtime(), "db_writer"))
     write_to(THIRD.name)
-    print("ends with a hand-over:", soon(writes.poll))
+    print("ends with a switchover:", soon(writes.poll))
     writes = session(WRITER)
     reload()
     subprocess.run(["ip", "address", "delete", f"{THIRD.address}/24", "dev", "eth0"], check=True)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Certificates by lego from Pebble, an authority for tests, which asks real HAProxies and a real name server."""
+"""Certificates ordered by lego from Pebble, a test CA that validates against real HAProxies and a real name server."""
 
 from __future__ import annotations
 
@@ -31,17 +31,17 @@ urllib.request.urlopen("http://{AUTHORITY}:8055/" + verb, record.encode())
 
 @pytest.fixture(scope="module")
 def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Node]]:
-    with edge(tmp_path_factory.mktemp("acme"), Shop(), ["agent"], haproxy_redirect_to_https=True, **ON) as found:
-        first = found[0]
+    with edge(tmp_path_factory.mktemp("acme"), Shop(), ["agent"], haproxy_redirect_to_https=True, **ON) as cluster:
+        first = cluster[0]
         first.start("dns", f"pebble-challtestsrv -dns01 :53 -defaultIPv4 {ASKED} -defaultIPv6 '' -https01 ''")
         start_authority(first, "127.0.0.1:53")
         until(lambda: first.run("bash", "-c", ": </dev/tcp/127.0.0.1/8055").returncode == 0)
-        yield found
+        yield cluster
 
 
 def start_authority(node: Node, name_server: str) -> None:
-    made = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout /ca.key -out /ca.pem"
-    node.run(*made.split(), "-subj", "/CN=pebble", "-addext", f"subjectAltName=IP:{AUTHORITY}").check_returncode()
+    command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout /ca.key -out /ca.pem"
+    node.run(*command.split(), "-subj", "/CN=pebble", "-addext", f"subjectAltName=IP:{AUTHORITY}").check_returncode()
     node.write("/pebble.json", json.dumps({"pebble": PEBBLE}))
     strict = "PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 PEBBLE_AUTHZREUSE=0"
     node.start("pebble", f"env {strict} pebble -config /pebble.json -dnsserver {name_server}")
@@ -66,14 +66,14 @@ def names(node: Node) -> set[str]:
 
 
 def renew(*nodes: Node) -> list[bool]:
-    """All at once; whether each has a new one."""
+    """Renew on all nodes in parallel. Return whether each got a new certificate."""
     with ThreadPoolExecutor() as pool:
-        said = list(pool.map(lambda node: node.agent("acme", "renew"), nodes))
-    assert {answer["failure"] for answer in said} == {""}
-    return [answer["changed"] for answer in said]
+        results = list(pool.map(lambda node: node.agent("acme", "renew"), nodes))
+    assert {answer["failure"] for answer in results} == {""}
+    return [answer["changed"] for answer in results]
 
 
-def test_one_node_orders_for_all_and_renews_under_load_with_a_node_off(nodes: list[Node]) -> None:
+def test_one_node_orders_for_all_and_renews_under_load_with_a_node_down(nodes: list[Node]) -> None:
     want(nodes, acme_domains=[DOMAIN, "Grün.example"])
     file = nodes[0].root / CERTIFICATE_FILE.default.relative_to("/")
     modified = file.stat().st_mtime
@@ -97,7 +97,7 @@ def test_one_node_orders_for_all_and_renews_under_load_with_a_node_off(nodes: li
     assert shown(nodes[0]).public_key() != second.public_key()
 
 
-def test_a_failed_order_changes_nothing_and_is_not_repeated_at_once(nodes: list[Node]) -> None:
+def test_failed_order_changes_nothing_and_is_not_retried_immediately(nodes: list[Node]) -> None:
     before = shown(nodes[0])
     want(nodes[:2], acme_domains=["other.example"], trivet_secrets={"acme_secret": "one that no HAProxy knows"})
     failed = nodes[0].agent("acme", "renew")
@@ -107,7 +107,7 @@ def test_a_failed_order_changes_nothing_and_is_not_repeated_at_once(nodes: list[
     assert nodes[1].agent("acme", "renew", "--retry")["changed"] and names(nodes[1]) == {"other.example"}
 
 
-def test_a_wildcard_is_proved_by_dns(nodes: list[Node]) -> None:
+def test_wildcard_uses_the_dns_challenge(nodes: list[Node]) -> None:
     nodes[0].write("/provider", PROVIDER, 0o755)
     variables = {"EXEC_PATH": "/provider", "EXEC_POLLING_INTERVAL": 1}
     by_dns = {"acme_dns_provider": "exec", "acme_dns_environment": variables, "acme_dns_resolvers": [AUTHORITY]}
@@ -116,12 +116,12 @@ def test_a_wildcard_is_proved_by_dns(nodes: list[Node]) -> None:
     assert renew(nodes[0]) == [True] and names(nodes[0]) == {f"*.{DOMAIN}"}
 
 
-def test_only_a_token_is_answered(nodes: list[Node]) -> None:
+def test_challenge_path_accepts_only_valid_tokens(nodes: list[Node]) -> None:
     statuses = [nodes[0].get(f"/.well-known/acme-challenge/{rest}").status for rest in ("a-_1", "<script>", "a/b", "")]
     assert statuses == [200, 301, 301, 301]
 
 
-def test_a_lab_knows_no_public_authority(production: Environment) -> None:
+def test_lab_uses_no_public_ca(production: Environment) -> None:
     for lab, asks in (("", True), ("try", False)):
         settings = production.written("acme", trivet_lab=lab, **ON)["/etc/trivet/acme.json"].content
         assert bool(json.loads(settings)["directory"]) is asks
@@ -140,6 +140,6 @@ def test_a_lab_knows_no_public_authority(production: Environment) -> None:
         ("haproxy_certificate", "mine"),
     ],
 )
-def test_bad_input_is_refused_by_its_name(production: Environment, name: str, value: object) -> None:
+def test_invalid_variable_is_named_in_the_error(production: Environment, name: str, value: object) -> None:
     (complaint,) = production.value("acme", production.nodes[0], "__acme_complaints", **{**ON, name: value})
     assert name in complaint

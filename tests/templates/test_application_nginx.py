@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""nginx itself serves what a project's files say: requests to a release with mounts, and a stand-in for PHP-FPM."""
+"""A real nginx serves a project's locations, from a release with mounts and a fake PHP-FPM."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ http {{
 
 @dataclass
 class Answer:
-    """What came back."""
+    """An HTTP response."""
 
     status: int
     headers: dict[str, str]
@@ -68,7 +68,7 @@ class Answer:
 
     @property
     def parameters(self) -> dict[str, Any]:
-        """What PHP would have got; nothing when it was not asked."""
+        """The FastCGI parameters; empty if PHP was not called."""
         return json.loads(self.body) if self.body.startswith('{"QUERY_STRING"') else {}
 
 
@@ -85,7 +85,7 @@ class _Connection(http.client.HTTPConnection):
 
 @dataclass
 class Site:
-    """A folder in the root of the daemons, with a release and what lies beside it."""
+    """A directory in the Debian root, with a release and its mounts."""
 
     root: Path
     name: str = field(default_factory=lambda: f"srv/r{uuid.uuid4().hex[:8]}")
@@ -93,12 +93,12 @@ class Site:
 
     @property
     def base(self) -> str:
-        """As the daemons see it."""
+        """The path inside the chroot."""
         return f"/{self.name}"
 
     @property
     def outside(self) -> Path:
-        """As this test sees it."""
+        """The path outside the chroot."""
         return self.root / self.name
 
     @property
@@ -107,7 +107,7 @@ class Site:
         return ReleasePaths(f"{base}/app", f"{base}/shared", f"{base}/local", f"{base}/local/tmp", f"{base}/php.sock")
 
     def write(self, *files: str) -> None:
-        """Files that say their own path."""
+        """Create files that contain their own path."""
         for name in files:
             path = self.outside / name
             path.parent.mkdir(parents=True, exist_ok=True)
@@ -119,9 +119,9 @@ class Site:
         names = {name.replace("_", "-"): value for name, value in headers.items()}
         connection.request(method, path, body=body, headers=names)
         answer = connection.getresponse()
-        found = Answer(answer.status, dict(answer.headers.items()), answer.read().decode())
+        response = Answer(answer.status, dict(answer.headers.items()), answer.read().decode())
         connection.close()
-        return found
+        return response
 
 
 def configured(site: Site, text: str, beside: str = "") -> Path:
@@ -149,16 +149,16 @@ def serving(site: Site, text: str, beside: str = "") -> Iterator[Site]:
             yield site
         finally:
             daemon.terminate()
-            told = daemon.communicate()[1].decode().splitlines()
-            # A link that is not followed and a body that is too large are told.
-            assert [line for line in told if "symbolic links" not in line and "too large body" not in line] == []
+            log_lines = daemon.communicate()[1].decode().splitlines()
+            # nginx logs refused symlinks and oversized bodies.
+            assert [line for line in log_lines if "symbolic links" not in line and "too large body" not in line] == []
 
 
 @pytest.fixture(scope="module")
 def site(daemons: Daemons) -> Iterator[Site]:
-    made = Site(daemons.root)
-    yield made
-    shutil.rmtree(made.outside, ignore_errors=True)
+    new_site = Site(daemons.root)
+    yield new_site
+    shutil.rmtree(new_site.outside, ignore_errors=True)
 
 
 def project(name: str) -> Project:
@@ -171,7 +171,7 @@ APPLICATIONS = [
 
 
 @pytest.mark.parametrize(("name", "application"), APPLICATIONS)
-def test_nginx_accepts_every_set(daemons: Daemons, name: str, application: str) -> None:
+def test_nginx_accepts_every_sample_project(daemons: Daemons, name: str, application: str) -> None:
     site = Site(daemons.root, port=8080)
     read = project(name)
     which = next(item for item in read.applications if item.name == application)
@@ -234,7 +234,7 @@ FRONT = "/app/pub/index.php"
         ("/media/evil.php", "shared/media/evil.php"),
     ],
 )
-def test_a_file_is_sent(template: Site, path: str, file: str) -> None:
+def test_serves_static_file(template: Site, path: str, file: str) -> None:
     answer = template.ask(path)
     assert (answer.status, answer.body) == (200, file)
 
@@ -254,11 +254,11 @@ def test_a_file_is_sent(template: Site, path: str, file: str) -> None:
         ("/media/none.php/x", "/app/pub/get.php", "", ""),
         ("/media", "/app/pub/get.php", "", ""),
         ("/media/", "/app/pub/get.php", "", ""),
-        # Below the mount of `/media` there is the mount, never the release.
+        # Paths below `/media` resolve to the mount, never to the release.
         ("/media/hidden.png", "/app/pub/get.php", "", ""),
         ("/static/version1712/frontend/none.css", "/app/pub/front-static.php", "", ""),
         ("/sitemap_fr.xml", "/app/pub/get.php", "", ""),
-        # What is denied goes to the application.
+        # Denied paths go to the application.
         ("/composer.json", FRONT, "", ""),
         ("/robots.txt", FRONT, "", ""),
         ("/setup/index.php", FRONT, "", ""),
@@ -270,50 +270,55 @@ def test_a_file_is_sent(template: Site, path: str, file: str) -> None:
         ("/index.php%0A", FRONT, "", ""),
     ],
 )
-def test_php_is_asked(template: Site, path: str, script: str, query: str, info: str) -> None:
+def test_passes_request_to_php(template: Site, path: str, script: str, query: str, info: str) -> None:
     answer = template.ask(path, X_Forwarded_Proto="https", Proxy="http://evil.example")
-    got = answer.parameters
-    assert (answer.status, answer.script, got["QUERY_STRING"], got["PATH_INFO"]) == (200, script, query, info)
-    assert (got["DOCUMENT_ROOT"], got["REQUEST_URI"]) == ("/app/pub", path)
-    assert (got["HTTP_HOST"], got["SERVER_NAME"], got["HTTPS"], got["SERVER_PORT"]) == (
+    parameters = answer.parameters
+    assert (answer.status, answer.script, parameters["QUERY_STRING"], parameters["PATH_INFO"]) == (
+        200,
+        script,
+        query,
+        info,
+    )
+    assert (parameters["DOCUMENT_ROOT"], parameters["REQUEST_URI"]) == ("/app/pub", path)
+    assert (parameters["HTTP_HOST"], parameters["SERVER_NAME"], parameters["HTTPS"], parameters["SERVER_PORT"]) == (
         *("shop.example", "shop.example", "on", "443"),
     )
-    assert "HTTP_PROXY" not in got and "X-Frame-Options" not in answer.headers
+    assert "HTTP_PROXY" not in parameters and "X-Frame-Options" not in answer.headers
 
 
-def test_a_script_s_name_is_the_one_of_the_address(template: Site) -> None:
-    got = template.ask("/index.php/a/b").parameters
-    assert (got["SCRIPT_NAME"], got["DOCUMENT_URI"]) == ("/index.php", "/index.php/a/b")
+def test_script_name_matches_the_url(template: Site) -> None:
+    parameters = template.ask("/index.php/a/b").parameters
+    assert (parameters["SCRIPT_NAME"], parameters["DOCUMENT_URI"]) == ("/index.php", "/index.php/a/b")
 
 
 @pytest.mark.parametrize("path", ["/.htaccess", "/.user.ini", "/media/.htaccess", "/.git/config", "/a/.b/c.php"])
-def test_hidden_files_are_not_there(template: Site, path: str) -> None:
+def test_hidden_files_return_404(template: Site, path: str) -> None:
     assert template.ask(path).status == 404
 
 
 @pytest.mark.parametrize("path", ["/../secret.txt", "/media/../../secret.txt", "/media/%2e%2e/%2e%2e/secret.txt"])
-def test_no_path_leads_out(template: Site, path: str) -> None:
+def test_rejects_path_traversal(template: Site, path: str) -> None:
     assert template.ask(path).status == 400
 
 
-def test_a_link_to_what_is_not_the_application_s_is_not_followed(template: Site) -> None:
+def test_does_not_follow_a_symlink_to_another_users_file(template: Site) -> None:
     answer = template.ask("/media/link.png")
     assert "secret" not in answer.body and answer.script == "/app/pub/get.php"
 
 
-def test_static_answers_are_kept_as_long_as_the_file_says(template: Site) -> None:
+def test_static_files_have_the_configured_expiry(template: Site) -> None:
     assert template.ask("/static/frontend/x.css").headers["Cache-Control"] == "max-age=31536000"
     assert template.ask("/static/version1/frontend/built.js").headers["Cache-Control"] == "max-age=31536000"
     assert "Cache-Control" not in template.ask("/mediafile.css").headers
     assert "Cache-Control" not in template.ask("/media/missing.png").headers
 
 
-def test_a_form_reaches_php(template: Site) -> None:
+def test_post_body_reaches_php(template: Site) -> None:
     answer = template.ask("/checkout", "POST", b"a=1")
     assert (answer.parameters["REQUEST_METHOD"], answer.parameters["BODY_BYTES"]) == ("POST", "3")
 
 
-def test_the_status_of_php_is_for_the_node_alone(template: Site) -> None:
+def test_fpm_status_is_local_only(template: Site) -> None:
     assert template.ask("/fpm-status").status == 404
     connection = http.client.HTTPConnection("127.0.0.1", template.port, timeout=10)
     for path in ("/fpm-status", "/fpm-ping"):
@@ -352,23 +357,23 @@ web:
 
 @pytest.fixture(scope="module")
 def other(daemons: Daemons, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    """Locations that go further than Magento's own."""
+    """Locations that use more features than Magento's."""
     folder = tmp_path_factory.mktemp("project")
     (folder / ".magento.app.yaml").write_text(WEB, encoding="utf-8")
     read = check(folder)
     assert read.errors == ()
-    made = Site(daemons.root)
-    made.write(
+    new_site = Site(daemons.root)
+    new_site.write(
         *("app/pub/index.php", "app/pub/doc/index.html", "app/pub/wiki/index.php", "app/pub/png/a.png"),
         *("app/pub/closed/a.css", "app/pub/tools/t.php", "app/pub/read.txt", "app/pub/core/login.php"),
         *("shared/media/m.png", "local/up/u.png", "local/up/run.php", "local/up/page/index.html"),
         *("local/elsewhere/d.png", "local/elsewhere/in/i.png", "app/pub/up/wrong.png", "app/pub/a b/index.html"),
     )
     try:
-        with serving(made, nginx.render_server(read.applications[0], made.places)) as running:
+        with serving(new_site, nginx.render_server(read.applications[0], new_site.places)) as running:
             yield running
     finally:
-        shutil.rmtree(made.outside, ignore_errors=True)
+        shutil.rmtree(new_site.outside, ignore_errors=True)
 
 
 @pytest.mark.parametrize(
@@ -384,7 +389,7 @@ def other(daemons: Daemons, tmp_path_factory: pytest.TempPathFactory) -> Iterato
         ("/us/doc/index.html", "app/pub/doc/index.html"),
     ],
 )
-def test_a_file_below_a_mount_or_behind_a_rule_is_sent(other: Site, path: str, file: str) -> None:
+def test_serves_files_from_mounts_and_rules(other: Site, path: str, file: str) -> None:
     answer = other.ask(path)
     assert (answer.status, answer.body) == (200, file)
 
@@ -406,10 +411,10 @@ def test_a_file_below_a_mount_or_behind_a_rule_is_sent(other: Site, path: str, f
         ("/strict/index.php", FRONT, ""),
     ],
 )
-def test_php_is_asked_by_other_locations(other: Site, path: str, script: str, query: str) -> None:
+def test_other_locations_pass_requests_to_php(other: Site, path: str, script: str, query: str) -> None:
     answer = other.ask(path)
     if path == "/us":
-        # The folder has an index.
+        # The directory has an index.
         assert (answer.status, answer.headers["Location"]) == (301, "/us/")
         answer = other.ask("/us/")
     assert (answer.status, answer.script, answer.parameters["QUERY_STRING"]) == (200, script, query)
@@ -429,17 +434,17 @@ def test_refusals_and_headers(other: Site) -> None:
 
 @pytest.fixture(scope="module")
 def redirecting(daemons: Daemons) -> Iterator[Site]:
-    made = Site(daemons.root)
+    new_site = Site(daemons.root)
     read = project("08-redirects-and-cache")
-    made.write("app/pub/index.php")
+    new_site.write("app/pub/index.php")
     text = routes.render_redirects(read.routes, ["shop.example"]) + nginx.render_server(
-        read.applications[0], made.places
+        read.applications[0], new_site.places
     )
     try:
-        with serving(made, text) as running:
+        with serving(new_site, text) as running:
             yield running
     finally:
-        shutil.rmtree(made.outside, ignore_errors=True)
+        shutil.rmtree(new_site.outside, ignore_errors=True)
 
 
 @pytest.mark.parametrize(
@@ -468,18 +473,18 @@ def test_routes_redirect(redirecting: Site, url: str, code: int, to: str | None,
     assert answer.headers.get("Cache-Control") == kept
 
 
-def test_a_site_with_redirects_knows_its_scheme(redirecting: Site) -> None:
-    got = redirecting.ask("/imprint/x", Host="shop.example", X_Forwarded_Proto="https").parameters
-    assert (got["REQUEST_SCHEME"], got["SERVER_PORT"], got["HTTPS"]) == ("https", "443", "on")
+def test_site_with_redirects_passes_its_scheme(redirecting: Site) -> None:
+    parameters = redirecting.ask("/imprint/x", Host="shop.example", X_Forwarded_Proto="https").parameters
+    assert (parameters["REQUEST_SCHEME"], parameters["SERVER_PORT"], parameters["HTTPS"]) == ("https", "443", "on")
 
 
-def test_the_node_itself_is_not_redirected(redirecting: Site) -> None:
+def test_local_requests_are_not_redirected(redirecting: Site) -> None:
     assert redirecting.ask("/old-lamps").status == 200
     assert redirecting.ask("/trivet-redirect-301-off", Host="shop.example", X_Forwarded_Proto="https").status == 404
 
 
-def test_who_asks_a_candidate_has_an_address(daemons: Daemons, monkeypatch: pytest.MonkeyPatch) -> None:
-    """MediaWiki answers 500 to a visitor without one."""
+def test_candidate_requests_have_a_client_address(daemons: Daemons, monkeypatch: pytest.MonkeyPatch) -> None:
+    """MediaWiki returns 500 if the client has no address."""
     site = Site(daemons.root)
     (application,) = project("01-shop-2.4").applications
     release = "shop-0123456789ab"

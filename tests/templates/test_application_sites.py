@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""nginx itself keeps and puts together what the routes of a project say."""
+"""A real nginx caches responses and processes includes according to a project's routes."""
 
 from __future__ import annotations
 
@@ -49,22 +49,22 @@ PART = '<p>page</p><!--#include virtual="/any/part?answer=Cache-Control:max-age=
 
 @dataclass
 class Visitor:
-    """Somebody who asks through HAProxy."""
+    """A client whose requests have HAProxy's headers."""
 
     port: int
 
     def ask(self, path: str, method: str = "GET", host: str = "shop.example", **headers: str) -> Answer:
         connection = http.client.HTTPConnection(ADDRESS, self.port, timeout=10)
-        given = {"Host": host, "X-Forwarded-Proto": "https", "X-Forwarded-For": "192.0.2.7"}
-        given |= {name.replace("_", "-"): value for name, value in headers.items()}
-        connection.request(method, path, headers={name: value for name, value in given.items() if value})
+        request_headers = {"Host": host, "X-Forwarded-Proto": "https", "X-Forwarded-For": "192.0.2.7"}
+        request_headers |= {name.replace("_", "-"): value for name, value in headers.items()}
+        connection.request(method, path, headers={name: value for name, value in request_headers.items() if value})
         answer = connection.getresponse()
-        found = Answer(answer.status, dict(answer.headers.items()), answer.read().decode())
+        response = Answer(answer.status, dict(answer.headers.items()), answer.read().decode())
         connection.close()
-        return found
+        return response
 
     def states(self, path: str, *cookies: str, **headers: str) -> list[str | None]:
-        """What became of each of several requests, which have one cookie header each."""
+        """Send one request per cookie header, and return the X-Cache values."""
         return [self.ask(path, Cookie=cookie, **headers).headers.get("X-Cache") for cookie in cookies]
 
 
@@ -74,13 +74,13 @@ def read(folder: Path) -> Project:
     (folder / "api").mkdir()
     (folder / "api" / ".magento.app.yaml").write_text(API, encoding="utf-8")
     (folder / ".magento" / "routes.yaml").write_text(ROUTES, encoding="utf-8")
-    found = check(folder, domains=["shop.example"])
-    assert found.errors == ()
-    return found
+    project = check(folder, domains=["shop.example"])
+    assert project.errors == ()
+    return project
 
 
 def around(production: Environment, base: str) -> str:
-    """What the role writes for the servers of sites."""
+    """Return the part of the role's nginx.conf that the site servers depend on."""
     text = production.written("nginx")["/etc/nginx/nginx.conf"].content
     kept = text[text.index("proxy_cache_path") : text.index("    # The servers of the active release")]
     logged = text[text.index("log_format") : text.index("access_log")]
@@ -109,8 +109,8 @@ def instance(project: Project, site: Site, number: int) -> Instance:
 
 @pytest.fixture(scope="module")
 def visitor(daemons: Daemons, production: Environment, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Visitor]:
-    with visiting(daemons, production, tmp_path_factory.mktemp("project")) as found:
-        yield found
+    with visiting(daemons, production, tmp_path_factory.mktemp("project")) as client:
+        yield client
 
 
 @contextmanager
@@ -125,12 +125,14 @@ def visiting(daemons: Daemons, production: Environment, folder: Path, *, cached:
         free.bind((ADDRESS, 0))
         port = free.getsockname()[1]
     config = NodeConfig("test", "node-1", 1, ADDRESS, "lo", (), terms=SettingValues({str(NGINX_PORT.name): port}))
-    made = instance(project, site, 1)
+    active = instance(project, site, 1)
     if cached:
-        made = replace(
-            made, nginx=cache.add_instance_header(made.nginx, made.name), sites=cache.exclude_tagged_pages(made.sites)
+        active = replace(
+            active,
+            nginx=cache.add_instance_header(active.nginx, active.name),
+            sites=cache.exclude_tagged_pages(active.sites),
         )
-    servers = web.active_server(made, config)
+    servers = web.active_server(active, config)
     try:
         with serving(site, "", around(production, site.base) + servers):
             yield Visitor(port)
@@ -138,7 +140,7 @@ def visiting(daemons: Daemons, production: Environment, folder: Path, *, cached:
         shutil.rmtree(site.outside, ignore_errors=True)
 
 
-def test_an_answer_is_kept_for_get_and_head(visitor: Visitor) -> None:
+def test_caches_get_and_head(visitor: Visitor) -> None:
     first, second = visitor.ask("/a?b=1"), visitor.ask("/a?b=1")
     assert (first.headers["X-Cache"], second.headers["X-Cache"]) == ("MISS", "HIT")
     assert first.body == second.body and first.parameters["REMOTE_ADDR"] == "192.0.2.7"
@@ -161,29 +163,29 @@ def test_an_answer_is_kept_for_get_and_head(visitor: Visitor) -> None:
         ("Status:404", "MISS"),
     ],
 )
-def test_the_application_says_what_is_kept(visitor: Visitor, header: str, state: str) -> None:
+def test_response_headers_control_caching(visitor: Visitor, header: str, state: str) -> None:
     assert visitor.states(f"/said?answer={header}", "", "") == ["MISS", state]
 
 
-def test_without_a_default_only_what_says_so_is_kept(visitor: Visitor) -> None:
+def test_without_default_ttl_caches_only_explicitly_cacheable_responses(visitor: Visitor) -> None:
     assert visitor.states("/strict/a", "", "") == ["MISS", "MISS"]
     assert visitor.states("/strict/a?answer=Cache-Control:max-age=60", "", "") == ["MISS", "HIT"]
 
 
-def test_any_cookie_asks_the_application_unless_the_route_names_them(visitor: Visitor) -> None:
+def test_any_cookie_bypasses_the_cache_unless_the_route_lists_cookies(visitor: Visitor) -> None:
     path = "/strict/c?answer=Cache-Control:max-age=60"
     assert visitor.states(path, "", "a=b", "") == ["MISS", "BYPASS", "HIT"]
     assert visitor.states("/any/c", "", "a=b") == ["MISS", "HIT"]
 
 
-def test_cookies_that_are_named_keep_answers_apart(visitor: Visitor) -> None:
+def test_listed_cookies_are_part_of_the_cache_key(visitor: Visitor) -> None:
     cookies = ("", "_ga=1", "PHPSESSID=1", "_ga=2; PHPSESSID=1", "PHPSESSID=2", "XPHPSESSID=2")
     assert visitor.states("/named", *cookies) == ["MISS", "HIT", "MISS", "HIT", "MISS", "HIT"]
     cookies = ("", "x=1; mage-a=1; mage-b=1", "x=1; mage-a=1; mage-b=2", "x=1; mage-a=1; mage-b=1", "image-a=1")
     assert visitor.states("/expression", *cookies) == ["MISS", "MISS", "MISS", "HIT", "HIT"]
 
 
-def test_headers_keep_answers_apart(visitor: Visitor) -> None:
+def test_listed_headers_are_part_of_the_cache_key(visitor: Visitor) -> None:
     states = [visitor.ask("/h", Accept_Language=name, Accept=name).headers["X-Cache"] for name in ("de", "fr", "de")]
     assert states == ["MISS", "MISS", "HIT"]
     assert visitor.ask("/h", Accept_Language="de", Accept="x").headers["X-Cache"] == "HIT"
@@ -191,7 +193,7 @@ def test_headers_keep_answers_apart(visitor: Visitor) -> None:
     assert [visitor.ask(varied, X_Group=name).headers["X-Cache"] for name in ("a", "b", "b")] == ["MISS", "MISS", "HIT"]
 
 
-def test_nobody_gets_what_was_made_for_somebody(visitor: Visitor) -> None:
+def test_authorization_bypasses_the_cache(visitor: Visitor) -> None:
     assert visitor.states("/me", "", "", Authorization="Bearer 1") == ["BYPASS", "BYPASS"]
     assert visitor.states("/me", "") == ["MISS"]
 
@@ -202,11 +204,11 @@ def test_health_checks_and_warm_ups_reach_the_application(visitor: Visitor) -> N
     assert one.parameters["ANSWER"] < other.parameters["ANSWER"] and one.headers["X-Cache"] == "BYPASS"
 
 
-def test_pages_include_parts_where_the_route_says_so(visitor: Visitor) -> None:
+def test_route_enables_ssi(visitor: Visitor) -> None:
     page = visitor.ask("/live/page.html")
     assert page.body.startswith('<p>page</p>{"QUERY_STRING"') and '"REQUEST_URI": "/any/part?' in page.body
     assert "X-Cache" not in page.headers
-    assert visitor.ask("/live/page.html").body == page.body, "the part has a route that keeps it"
+    assert visitor.ask("/live/page.html").body == page.body, "the fragment's route caches it"
     assert visitor.ask("/any/page.html").body == PART
 
 
@@ -214,29 +216,29 @@ def test_pages_include_parts_where_the_route_says_so(visitor: Visitor) -> None:
     ("path", "root"),
     [("/v1/x?y=%20", "/app/public"), ("/v1", "/app/public"), ("/v10", "/app/pub"), ("/v2/v1/x", "/app/pub")],
 )
-def test_a_path_is_answered_by_the_application_of_its_route(visitor: Visitor, path: str, root: str) -> None:
+def test_path_is_served_by_the_application_of_its_route(visitor: Visitor, path: str, root: str) -> None:
     got = visitor.ask(path).parameters
     assert (got["DOCUMENT_ROOT"], got["REQUEST_URI"], got["HTTP_HOST"]) == (root, path, "shop.example")
 
 
-def test_a_host_without_either_is_answered_by_the_application(visitor: Visitor) -> None:
+def test_host_without_cache_or_ssi_goes_directly_to_the_application(visitor: Visitor) -> None:
     for _ in range(2):
         answer = visitor.ask("/a?b=1", host="plain.shop.example")
         assert "X-Cache" not in answer.headers and answer.parameters["HTTP_HOST"] == "plain.shop.example"
 
 
-def test_another_release_gets_answers_of_its_own(tmp_path: Path, daemons: Daemons) -> None:
+def test_each_release_has_its_own_cache_key(tmp_path: Path, daemons: Daemons) -> None:
     project, site = read(tmp_path), Site(daemons.root)
     one, other = (instance(project, site, number).sites["shop.example"] for number in (1, 2))
     assert one != other and one.replace("-00000001|", "-00000002|") == other
 
 
-def test_large_requests_and_the_node_s_own_pages_are_for_the_application(visitor: Visitor) -> None:
+def test_internal_pages_are_not_exposed(visitor: Visitor) -> None:
     assert visitor.ask("/nginx-status").status == 404
     assert visitor.ask("/trivet-instance", X_Forwarded_Proto="").status == 404
 
 
-def test_a_page_with_tags_is_left_to_the_page_cache(daemons: Daemons, production: Environment, tmp_path: Path) -> None:
+def test_tagged_page_is_left_to_the_page_cache(daemons: Daemons, production: Environment, tmp_path: Path) -> None:
     with visiting(daemons, production, tmp_path, cached=True) as visitor:
         assert visitor.states("/a?answer=X-Magento-Tags:cat_p_1", "", "") == ["MISS", "MISS"]
         assert visitor.states("/a", "", "") == ["MISS", "HIT"]

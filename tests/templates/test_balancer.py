@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A real HAProxy and agent behind a load balancer: whom they believe, and what the health page says."""
+"""A real HAProxy and agent behind a load balancer: trusted sources and the health page."""
 
 from __future__ import annotations
 
@@ -40,13 +40,13 @@ SHOP = Shop()
 
 @pytest.fixture(scope="module")
 def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Node]]:
-    with edge(tmp_path_factory.mktemp("balancer"), SHOP, ["agent"], acme_enabled=True, **SETTINGS) as made:
-        made[0].start("trivet-agent")
-        yield made
+    with edge(tmp_path_factory.mktemp("balancer"), SHOP, ["agent"], acme_enabled=True, **SETTINGS) as cluster:
+        cluster[0].start("trivet-agent")
+        yield cluster
 
 
 def through(node: Node, port: int, target: str, header: str = "v2", source: str = BALANCER) -> Answer:
-    """Ask as a balancer does."""
+    """Send a request as a load balancer does."""
     connection = http.client.HTTPConnection(node.address)
     plain = socket.create_connection((node.address, port), 30, (source, 0))
     plain.sendall(HEADERS[header])
@@ -59,13 +59,13 @@ def health(node: Node) -> int:
 
 
 @pytest.mark.parametrize(("port", "header", "scheme"), [(10080, "v1", "http"), (10443, "v2", "https")])
-def test_the_balancer_names_the_customer(nodes: list[Node], port: int, header: str, scheme: str) -> None:
+def test_trusts_the_client_address_from_the_balancer(nodes: list[Node], port: int, header: str, scheme: str) -> None:
     seen = json.loads(through(nodes[0], port, "/", header).text)
-    said = seen["x-forwarded-for"], seen["x-forwarded-proto"], seen["x-forwarded-port"]
-    assert said == (CUSTOMER, scheme, str(port - 10000))
+    forwarded = seen["x-forwarded-for"], seen["x-forwarded-proto"], seen["x-forwarded-port"]
+    assert forwarded == (CUSTOMER, scheme, str(port - 10000))
 
 
-def test_nobody_else_does(nodes: list[Node]) -> None:
+def test_rejects_proxy_headers_from_other_sources(nodes: list[Node]) -> None:
     with pytest.raises(ConnectionError):
         through(nodes[0], 10080, "/", source=STRANGER)
     assert through(nodes[0], 80, "/", "v1", source=STRANGER).status == 400
@@ -78,7 +78,7 @@ def test_the_health_page_answers_with_and_without_the_header(nodes: list[Node], 
     assert through(nodes[0], 10081, "/", header).status == 404
 
 
-def test_a_drained_node_says_503_and_still_serves_who_comes(nodes: list[Node]) -> None:
+def test_drained_node_reports_503_and_still_serves(nodes: list[Node]) -> None:
     node = nodes[0]
     assert "gateway" in node.agent("drain", "gateway", "--owner", "us", "--expires", "600")["drained"]
     until(lambda: health(node) == 503, 60)
@@ -87,7 +87,7 @@ def test_a_drained_node_says_503_and_still_serves_who_comes(nodes: list[Node]) -
     until(lambda: health(node) == 200, 60)
 
 
-def test_the_agent_counts_what_the_labs_balancer_sends(nodes: list[Node]) -> None:
+def test_agent_counts_connections_from_the_lab_balancer(nodes: list[Node]) -> None:
     node, front = nodes[:2]
     front.write(
         "/tmp/front.cfg", balancer_configuration([node.address], Checks(1, 1, 1)).replace("bind :", "bind 127.0.0.1:")
@@ -114,9 +114,7 @@ def test_the_agent_counts_what_the_labs_balancer_sends(nodes: list[Node]) -> Non
         front.start_proxy()
 
 
-def test_haproxy_takes_it_beside_the_page_cache_and_a_cdn_on_one_node(
-    nodes: list[Node], integration: Environment
-) -> None:
+def test_haproxy_accepts_balancer_cache_and_cdn_on_one_node(nodes: list[Node], integration: Environment) -> None:
     cdn = {"haproxy_cdn_networks": ["198.51.100.0/24"], "haproxy_cdn_only": True}
     written = integration.written("haproxy", cache_enabled=True, **cdn, **SETTINGS)["/etc/haproxy/haproxy.cfg"]
     nodes[0].write("/tmp/one.cfg", written.content)
@@ -124,7 +122,7 @@ def test_haproxy_takes_it_beside_the_page_cache_and_a_cdn_on_one_node(
     assert checked.returncode == 0 and "WARNING" not in checked.stderr, checked.stderr
 
 
-def test_without_web_servers_only_a_node_that_is_cut_off_leaves(nodes: list[Node]) -> None:
+def test_without_web_servers_only_an_isolated_node_reports_503(nodes: list[Node]) -> None:
     node = nodes[2]
     SHOP.is_up = False
     until(lambda: through(node, 10080, "/").status == 503, 60)
@@ -134,7 +132,7 @@ def test_without_web_servers_only_a_node_that_is_cut_off_leaves(nodes: list[Node
     until(lambda: health(node) == 503, 60)
 
 
-def test_the_firewall_opens_the_ports_to_the_balancer_alone(production: Environment) -> None:
+def test_firewall_opens_the_ports_only_to_the_balancer(production: Environment) -> None:
     rules = production.written("base", **SETTINGS)["/etc/nftables.conf"]
     assert [line for line in rules.lines if "10080" in line] == [
         f"ip saddr {network} tcp dport {{ 10080, 10443, 10081 }} accept"
@@ -144,12 +142,12 @@ def test_the_firewall_opens_the_ports_to_the_balancer_alone(production: Environm
     subprocess.run(["unshare", "--net", "nft", "-f", "-"], input=own, text=True, check=True)
 
 
-def test_gateway_addresses_bring_nothing_of_a_balancer(production: Environment) -> None:
+def test_gateway_mode_has_no_balancer_configuration(production: Environment) -> None:
     for role, file in (("base", "/etc/nftables.conf"), ("haproxy", "/etc/haproxy/haproxy.cfg")):
         assert not [line for line in production.written(role)[file].lines if "balancer" in line or "1008" in line]
 
 
-def test_a_web_node_asks_the_balancer_for_the_shop_and_has_no_port_for_it(scaled_out: Environment) -> None:
+def test_web_node_resolves_the_shop_to_the_balancer_and_has_no_balancer_port(scaled_out: Environment) -> None:
     web = next(name for name in scaled_out.hosts if name not in scaled_out.nodes)
     assert "203.0.113.10 shop.example" in scaled_out.written("base", web, **SETTINGS)["/etc/hosts"].lines
     assert "balancer" not in scaled_out.written("haproxy", web, **SETTINGS)["/etc/haproxy/haproxy.cfg"].content

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the page cache keeps, and for whom: by real HAProxies, Varnishes and relays. Failures are in tests/edge."""
+"""What the page cache stores and for whom, with real HAProxies, Varnishes and relays. See tests/edge for failures."""
 
 from __future__ import annotations
 
@@ -28,15 +28,15 @@ PERSONAL_PATHS = (
 
 @pytest.fixture(scope="module")
 def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Node]]:
-    with caches(tmp_path_factory.mktemp("cache"), shop) as found:
-        yield found
+    with caches(tmp_path_factory.mktemp("cache"), shop) as cluster:
+        yield cluster
 
 
 def shows(nodes: list[Node], target: str, text: str) -> None:
     until(lambda: {varnish(node, target).text for node in nodes} == {text})
 
 
-def test_a_kept_page_tells_no_session_and_no_tags(nodes: list[Node]) -> None:
+def test_cached_page_exposes_no_session_or_tags(nodes: list[Node]) -> None:
     shop.pages["/plain"] = lambda _: tagged("plain", ",".join(f"cat_p_{number}" for number in range(5000)))
     until(lambda: nodes[0].get("/plain").found == "HIT")
     answer = nodes[1].get("/plain")
@@ -66,7 +66,7 @@ def test_a_client_cannot_choose_its_address(nodes: list[Node]) -> None:
     assert {seen[name.lower()] for name in names} == {CLIENT} and "forwarded" not in seen
 
 
-def test_the_application_knows_the_customer_and_nothing_that_he_made_up(nodes: list[Node]) -> None:
+def test_application_gets_the_client_address_and_no_forged_headers(nodes: list[Node]) -> None:
     made_up = dict.fromkeys(("X-Trivet-Peer", "X-Trivet-Client", "X-Forwarded-For", "X-Original-URL"), "any")
     cookie = "cart=" + "x" * 30_000
     answer = nodes[0].get("/echo", {**made_up, "Connection": "X-Forwarded-Proto", "Cookie": cookie}, tls=True)
@@ -90,7 +90,7 @@ def test_the_application_knows_the_customer_and_nothing_that_he_made_up(nodes: l
         ("/next", tagged("", "a", ("X-Trivet-Instance", "next")), {}, "another release"),
     ],
 )
-def test_what_is_not_for_all_is_not_kept(
+def test_does_not_cache_private_responses(
     nodes: list[Node], path: str, page: Page, headers: dict[str, str], rule: str
 ) -> None:
     shop.pages[path] = lambda _: page
@@ -100,7 +100,7 @@ def test_what_is_not_for_all_is_not_kept(
     until(lambda: rule in varnish(nodes[0], path, headers).headers["X-Trivet-Rule"])
 
 
-def test_nobody_gets_the_page_of_another_group(nodes: list[Node]) -> None:
+def test_customer_groups_have_separate_pages(nodes: list[Node]) -> None:
     def by_session(headers: Message) -> Page:
         if "session=dealer" in headers.get("Cookie", ""):
             return tagged("dealer", "a", ("Set-Cookie", "X-Magento-Vary=d1; path=/"))
@@ -123,7 +123,7 @@ def test_nobody_gets_the_page_of_another_group(nodes: list[Node]) -> None:
         assert {(node.get(target).text, node.get(target, dealer).text) for node in nodes} == {("guest", "dealer")}
 
 
-def test_graphql_is_kept_apart_by_store_and_token(nodes: list[Node]) -> None:
+def test_graphql_cache_key_includes_store_and_token(nodes: list[Node]) -> None:
     shop.pages["/graphql"] = lambda got: tagged(
         f"{got['Store']} {got['Authorization']}", "a", ("X-Magento-Cache-Id", "7")
     )
@@ -142,7 +142,7 @@ def test_graphql_is_kept_apart_by_store_and_token(nodes: list[Node]) -> None:
         ("/route", [("X-Cache", "BYPASS")]),
     ],
 )
-def test_what_a_session_got_is_no_guests_page(nodes: list[Node], path: str, said: list[tuple[str, str]]) -> None:
+def test_session_response_is_not_served_to_guests(nodes: list[Node], path: str, said: list[tuple[str, str]]) -> None:
     public = ("Cache-Control", "public, max-age=600")
     shop.pages[path] = lambda got: Page(got.get("Cookie", "guest"), [public, *said])
     assert nodes[0].get(f"{path}?query=price", {"Cookie": "session=ann"}).text == "session=ann"
@@ -151,7 +151,7 @@ def test_what_a_session_got_is_no_guests_page(nodes: list[Node], path: str, said
         kept(nodes, f"{path}?query=other", {"Cookie": ""})
 
 
-def test_a_campaign_makes_no_other_page(nodes: list[Node]) -> None:
+def test_campaign_parameters_are_not_in_the_cache_key(nodes: list[Node]) -> None:
     shop.pages["/sale"] = lambda _: tagged("sale", "a")
     kept(nodes, "/sale?utm_source=a&p=2&gclid=1&not_gclid=3")
     shop.pages["/sale"] = lambda _: tagged("another", "a")
@@ -163,7 +163,7 @@ def test_a_campaign_makes_no_other_page(nodes: list[Node]) -> None:
     assert nodes[0].get("/apex?gclid=1").headers["Location"] == "https://www.shop.example/apex?gclid=1"
 
 
-def test_a_part_is_purged_without_its_page_also_in_a_copy(nodes: list[Node]) -> None:
+def test_esi_fragment_is_purged_without_its_page_on_all_nodes(nodes: list[Node]) -> None:
     parts = f'<esi:include src="http://{DOMAIN}/menu" /><esi:include src="/failing" />'
     shop.pages["/whole"] = lambda _: tagged(f"[{parts}]", "whole")
     shop.pages["/menu"] = lambda _: tagged("old", "menu")
@@ -175,7 +175,7 @@ def test_a_part_is_purged_without_its_page_also_in_a_copy(nodes: list[Node]) -> 
     shows(nodes, "/whole", "[new]")
 
 
-def test_a_page_that_was_in_the_making_does_not_stay(nodes: list[Node]) -> None:
+def test_page_purged_while_rendering_is_not_cached(nodes: list[Node]) -> None:
     begun, saved = threading.Event(), threading.Event()
 
     def slowly(_headers: Message) -> Page:
@@ -194,7 +194,7 @@ def test_a_page_that_was_in_the_making_does_not_stay(nodes: list[Node]) -> None:
     shows(nodes, "/slow", "new")
 
 
-def test_a_purged_page_stands_in_for_an_error(nodes: list[Node]) -> None:
+def test_serves_a_purged_page_on_backend_error(nodes: list[Node]) -> None:
     shop.pages["/fragile"] = lambda _: tagged("good", "fragile")
     kept(nodes, "/fragile")
     shop.pages["/fragile"] = lambda _: Page("bad", status=500)
@@ -205,7 +205,7 @@ def test_a_purged_page_stands_in_for_an_error(nodes: list[Node]) -> None:
     assert nodes[0].get("/fragile").text == "closed"
 
 
-def test_only_the_relay_gives_orders_and_it_refuses_nonsense(nodes: list[Node]) -> None:
+def test_only_the_relay_can_purge_and_it_rejects_invalid_requests(nodes: list[Node]) -> None:
     shop.pages["/stays"] = lambda _: tagged("old", "stays")
     kept(nodes, "/stays")
     shop.pages["/stays"] = lambda _: tagged("new", "stays")
@@ -217,7 +217,7 @@ def test_only_the_relay_gives_orders_and_it_refuses_nonsense(nodes: list[Node]) 
     shows(nodes, "/stays", "old")
 
 
-def test_the_agent_tells_of_a_page_and_purges_its_path(nodes: list[Node]) -> None:
+def test_agent_inspects_a_page_and_purges_its_path(nodes: list[Node]) -> None:
     shop.pages["/a,b"] = lambda _: tagged("old", "one,two")
     url = f"http://{DOMAIN}/a,b?p=2"
     assert nodes[0].agent("cache", "look", url)["left_seconds"] is None and not shop.made("/a,b")
@@ -232,14 +232,14 @@ def test_the_agent_tells_of_a_page_and_purges_its_path(nodes: list[Node]) -> Non
     assert status["hits"] > 0 and status["memory_mib"] == 160
 
 
-def test_the_proxy_of_a_web_node_takes_purges_too(nodes: list[Node], scaled_out: Environment) -> None:
+def test_web_node_proxy_accepts_purges(nodes: list[Node], scaled_out: Environment) -> None:
     text = scaled_out.written("haproxy", "production-serving", cache_enabled=True)["/etc/haproxy/haproxy.cfg"].content
     nodes[0].write("/web.cfg", text)
     assert nodes[0].run("haproxy", "-c", "-f", "/web.cfg").returncode == 0
     assert "backend purge" in text and "backend cache" not in text
 
 
-def test_a_release_has_pages_of_its_own_and_a_rollback_finds_them(nodes: list[Node]) -> None:
+def test_each_release_has_its_own_pages_and_rollback_reuses_them(nodes: list[Node]) -> None:
     def serve(number: int, text: str) -> None:
         name = f"shop-0123456789ab-{number:08}"
         shop.pages["/home"] = lambda _: tagged(text, "home", ("X-Trivet-Instance", name))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whom a real HAProxy believes about a customer's address and protocol."""
+"""Which sources a real HAProxy trusts for the client's address and protocol."""
 
 from __future__ import annotations
 
@@ -43,13 +43,13 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
         (MONITOR, "198.51.100.7", MONITOR),
     ],
 )
-def test_only_the_cdn_names_the_customer(node: Node, source: str, said: str, client: str) -> None:
+def test_trusts_the_client_address_only_from_the_cdn(node: Node, source: str, said: str, client: str) -> None:
     headers = {**SENT, "CF-Connecting-IP": said, "X-Forwarded-For": "10.0.0.2"}
     seen = json.loads(node.get("/", headers, source=source, tls=True).text)
     assert seen["x-forwarded-for"] == seen["cf-connecting-ip"] == client and "x-origin-secret" not in seen
 
 
-def test_the_protocol_is_the_customers(node: Node) -> None:
+def test_forwards_the_client_protocol(node: Node) -> None:
     answer = node.get("/", SENT)
     seen = json.loads(answer.text)
     assert (seen["x-forwarded-proto"], seen["x-forwarded-port"]) == ("https", "443")
@@ -58,7 +58,7 @@ def test_the_protocol_is_the_customers(node: Node) -> None:
     assert node.get("/", SENT, source=MONITOR).status == 301
 
 
-def test_another_customer_of_the_cdn_stays_outside(node: Node) -> None:
+def test_rejects_cdn_requests_without_the_secret(node: Node) -> None:
     assert node.get("/").status == node.get("/", {**SENT, "X-Origin-Secret": SECRET[:-1]}).status == 403
     assert node.get("/.well-known/acme-challenge/token").status == 200
     with network(node.process):
@@ -79,6 +79,6 @@ def test_another_customer_of_the_cdn_stays_outside(node: Node) -> None:
         ("haproxy_cache_bypass_paths", ["/a b"]),
     ],
 )
-def test_bad_input_is_refused_by_its_name(production: Environment, name: str, value: object) -> None:
+def test_invalid_variable_is_named_in_the_error(production: Environment, name: str, value: object) -> None:
     (complaint,) = production.value("haproxy", production.nodes[0], "__haproxy_complaints", **{**SETTINGS, name: value})
     assert name in complaint

@@ -29,7 +29,7 @@ CERTIFICATE = (
     "-pkeyopt ec_paramgen_curve:P-256 -subj /CN=shop.example -keyout key.pem -out public.pem 2>/dev/null && "
     "cat key.pem >> public.pem"
 )
-# What other roles bring to a node before: the pool user, folders that packages or systemd make at run time.
+# Prerequisites from other roles: the pool user, and directories that packages or systemd create at run time.
 NODE = (
     "mkdir -p /run/haproxy /run/php /run/mysqld /run/trivet/gateway /srv/store/pub /etc/nftables.d && "
     "(id store >/dev/null 2>&1 || useradd --system --no-create-home store)"
@@ -42,7 +42,7 @@ def prepared(daemons: Daemons) -> Daemons:
 
 
 def as_node(daemons: Daemons) -> Daemons:
-    """The root, with what a node has before its configuration is checked."""
+    """Add a node's prerequisites to the root, and return it."""
     with daemons.locked():
         result = daemons.check(f"{NODE} && {CERTIFICATE}", "192.0.2.11")
     assert result.returncode == 0, result.stderr
@@ -51,21 +51,21 @@ def as_node(daemons: Daemons) -> Daemons:
 
 @pytest.fixture
 def root(prepared: Daemons) -> Iterator[Daemons]:
-    """The root, for one test alone."""
+    """The root, locked for one test."""
     with prepared.locked():
         yield prepared
 
 
 def refusals(root: Daemons, files: dict[str, Written], address: str) -> dict[str, str]:
-    """What the commands that check the files say, by file; nothing when they accept them."""
+    """Return the output of each failed validation command, by file."""
     root.write({name: file.content for name, file in files.items()})
-    found = {}
+    errors = {}
     for name, file in files.items():
         if file.validate is not None:
             result = root.check(file.validate.replace("%s", name), address)
             if result.returncode != 0:
-                found[name] = result.stdout[-2000:] + result.stderr[-2000:]
-    return found
+                errors[name] = result.stdout[-2000:] + result.stderr[-2000:]
+    return errors
 
 
 @pytest.mark.parametrize("role", CHECKED)
@@ -107,24 +107,24 @@ backend web
 """
 
 
-def test_a_held_request_is_given_more_patience(
-    root: Daemons, daemons_of_trixie: Daemons, production: Environment
-) -> None:
-    """Else HAProxy would end it before the agent answers, by its own timeouts or by those of the client."""
+def test_held_request_has_a_longer_timeout(root: Daemons, daemons_of_trixie: Daemons, production: Environment) -> None:
+    """Otherwise HAProxy's server or client timeout would end it before the agent responds."""
     proxy = production.written("haproxy")["/etc/haproxy/haproxy.cfg"].content
-    patience = re.search(r"set-timeout server (\d+)s if is_held !is_admin", proxy)
-    assert patience is not None and int(patience[1]) > REQUEST_SECONDS
+    timeout = re.search(r"set-timeout server (\d+)s if is_held !is_admin", proxy)
+    assert timeout is not None and int(timeout[1]) > REQUEST_SECONDS
     ask = "exec 3<>/dev/tcp/127.0.0.1/8081 && printf 'GET %s HTTP/1.0\\r\\n\\r\\n' >&3 && head -n 1 <&3"
     command = (
         f'haproxy -D -f /tmp/held.cfg && for path in /held /other; do bash -c "{ask.replace("%s", "$path")}"; done'
     )
     for machine in (root, daemons_of_trixie):
         machine.write({"/tmp/held.cfg": HELD})
-        said = machine.check(command, "192.0.2.11")
-        assert [line.split()[1] for line in said.stdout.splitlines()] == ["200", "504"], said.stderr
+        result = machine.check(command, "192.0.2.11")
+        assert [line.split()[1] for line in result.stdout.splitlines()] == ["200", "504"], result.stderr
 
 
-def test_more_requests_are_held_than_a_web_server_takes(root: Daemons, daemons_of_trixie: Daemons, production) -> None:
+def test_held_requests_are_not_limited_by_web_server_maxconn(
+    root: Daemons, daemons_of_trixie: Daemons, production
+) -> None:
     proxy = production.written("haproxy", haproxy_web_server_maxconn=2)["/etc/haproxy/haproxy.cfg"].content
     own = re.findall(r"^  (?:default-server|server hold) .*\n", proxy.partition("\nbackend web ")[2], re.MULTILINE)[:2]
     servers = "  timeout queue 1s\n  use-server hold if TRUE\n" + re.sub(r":\d+", ":8082", "".join(own))
@@ -132,8 +132,8 @@ def test_more_requests_are_held_than_a_web_server_takes(root: Daemons, daemons_o
     command = f'haproxy -D -f /tmp/held.cfg && for one in 1 2 3 4; do bash -c "{ask}" & done; wait'
     for machine in (root, daemons_of_trixie):
         machine.write({"/tmp/held.cfg": HELD.replace("  server late 127.0.0.1:8082\n", servers)})
-        said = machine.check(command, "192.0.2.11")
-        assert [line.split()[1] for line in said.stdout.splitlines()] == ["200"] * 4, said.stderr
+        result = machine.check(command, "192.0.2.11")
+        assert [line.split()[1] for line in result.stdout.splitlines()] == ["200"] * 4, result.stderr
 
 
 @pytest.mark.parametrize("node", ["production-1", "production-serving", "production-joining"])
@@ -153,13 +153,13 @@ def test_the_daemon_accepts_web_nodes(role: str, node: str, root: Daemons, scale
         ("php_fpm", "/etc/php/8.2/fpm/php-fpm.conf", "pm.max_children", "pm.max_childs"),
     ],
 )
-def test_the_daemon_refuses_a_mistake(
+def test_daemon_rejects_an_invalid_configuration(
     role: str, name: str, good: str, bad: str, root: Daemons, production: Environment
 ) -> None:
     files = production.written(role)
-    spoilt = Written(**{**vars(files[name]), "content": files[name].content.replace(good, bad)})
-    assert spoilt.content != files[name].content
-    assert list(refusals(root, {name: spoilt}, production.address(production.nodes[0]))) == [name]
+    invalid = Written(**{**vars(files[name]), "content": files[name].content.replace(good, bad)})
+    assert invalid.content != files[name].content
+    assert list(refusals(root, {name: invalid}, production.address(production.nodes[0]))) == [name]
 
 
 def test_redis_and_sentinel_start_with_their_settings(root: Daemons, production: Environment) -> None:
@@ -189,7 +189,7 @@ def test_redis_and_sentinel_start_with_their_settings(root: Daemons, production:
 def test_both_versions_of_mariadb_make_the_same_table(
     prepared: Daemons, production: Environment, daemons_of_trixie: Daemons, on_trixie: Environment
 ) -> None:
-    """In an upgrade the members have different ones, and each makes the table by the statement of the other."""
+    """During an upgrade the members run different versions, and each replicates the other's CREATE TABLE."""
     files, data = "/etc/mysql/mariadb.conf.d/9*.cnf", "/tmp/collation"
     alone = f"--wsrep-on=OFF --skip-networking --datadir={data} --socket={data}.sock --innodb-buffer-pool-size=32M"
     ask = f"mariadb --no-defaults --socket={data}.sock --skip-column-names --execute"
@@ -201,11 +201,11 @@ def test_both_versions_of_mariadb_make_the_same_table(
         f"{ask} 'CREATE TABLE test.x (a INT, b TEXT) CHARSET=utf8mb4; SHOW CREATE TABLE test.x'; "
         f"kill $!; wait; rm -r {data} {data}.*"
     )
-    made = []
+    tables = []
     for root, environment in ((prepared, production), (as_node(daemons_of_trixie), on_trixie)):
         node = environment.nodes[0]
         with root.locked():
             root.write({name: file.content for name, file in environment.written("database", node).items()})
-            made.append(root.check(command, environment.address(node)).stdout)
-    assert made[0] == made[1]
-    assert "COLLATE=utf8mb4_general_ci" in made[0]
+            tables.append(root.check(command, environment.address(node)).stdout)
+    assert tables[0] == tables[1]
+    assert "COLLATE=utf8mb4_general_ci" in tables[0]

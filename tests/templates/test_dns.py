@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The names, by real gdnsd and BIND. tests/edge has the failures that take long, and holds the seconds to the goal."""
+"""DNS failover with real gdnsd and BIND. tests/edge has the slow failure tests and the timing targets."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ ODD = ["Grün.Edge.Shop.Example.", f"*.branch.{ZONE}", f"{'x' * 63}.{ZONE}", f"0
 
 @pytest.fixture(scope="module")
 def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Node]]:
-    with names.watched(tmp_path_factory.mktemp("dns"), dns_names=ODD) as found:
-        yield found
+    with names.watched(tmp_path_factory.mktemp("dns"), dns_names=ODD) as cluster:
+        yield cluster
 
 
 def test_each_gateway_address_is_a_name_server_of_the_zone_and_of_no_other(nodes: list[Node]) -> None:
@@ -41,12 +41,12 @@ def test_gdnsd_checks_what_the_role_writes(nodes: list[Node], production: Enviro
     for file in checked:
         for content, passes in ((file.content, True), (f"{file.content}nonsense {{\n", False)):
             nodes[0].write("/staged", content)
-            done = nodes[0].run("sh", "-c", str(file.validate).replace("%s", "/staged"))
-            assert (done.returncode == 0) is passes, done.stderr
+            result = nodes[0].run("sh", "-c", str(file.validate).replace("%s", "/staged"))
+            assert (result.returncode == 0) is passes, result.stderr
 
 
 def test_dead_addresses_leave_gdnsd_and_then_a_providers_zone(nodes: list[Node]) -> None:
-    # keepalived takes no address from an HAProxy that is frozen.
+    # keepalived does not move an address away from a frozen HAProxy.
     nodes[0].send("haproxy", signal.SIGSTOP)
     names.address(nodes[1], "delete", FURTHER)
     seconds_until(at(nodes), set(GATEWAYS[1:]), "two dead addresses out of every gdnsd")
@@ -61,7 +61,7 @@ def settings(environment: Environment, **variables: Any) -> dict[str, Any]:
     return dict(json.loads(environment.written("dns", **variables)["/etc/trivet/dns.json"].content))
 
 
-def test_a_lab_writes_to_no_provider_unless_it_is_told_to(production: Environment) -> None:
+def test_lab_updates_no_provider_by_default(production: Environment) -> None:
     assert settings(production, trivet_lab="try", **BY_UPDATE)["publisher"] == ""
     assert settings(production, trivet_lab="try", dns_write_from_lab=True, **BY_UPDATE)["publisher"] == "rfc2136"
     assert settings(production, trivet_lab="try", **ON)["publisher"] == "gdnsd"
@@ -69,11 +69,11 @@ def test_a_lab_writes_to_no_provider_unless_it_is_told_to(production: Environmen
 
 def test_behind_a_balancer_a_provider_gets_its_addresses(production: Environment) -> None:
     assert production.value("dns", production.nodes[0], "__dns_complaints", **BY_UPDATE, **BALANCED) == []
-    found = settings(production, **BY_UPDATE, **BALANCED)
-    assert (found["moving"], found["fixed"]) == ([], ["203.0.113.10", FURTHER])
+    configured = settings(production, **BY_UPDATE, **BALANCED)
+    assert (configured["moving"], configured["fixed"]) == ([], ["203.0.113.10", FURTHER])
 
 
-def test_the_firewall_opens_port_53_for_gdnsd_alone(production: Environment) -> None:
+def test_firewall_opens_port_53_only_for_gdnsd(production: Environment) -> None:
     for variables, opened in (({}, False), (ON, True), (BY_UPDATE, False)):
         public = production.value("dns", production.nodes[0], "lookup('trivet.commerce.contract')", **variables)
         assert ["53" in ports for ports in public["firewall"]["public"].values()] == [opened] * 2
@@ -98,7 +98,7 @@ def test_the_firewall_opens_port_53_for_gdnsd_alone(production: Environment) -> 
         (ON, "dns_command_environment", {"A=B": ""}),
     ],
 )
-def test_bad_input_is_refused_by_its_name(
+def test_invalid_variable_is_named_in_the_error(
     production: Environment, around: dict[str, Any], name: str, value: object
 ) -> None:
     (complaint,) = production.value("dns", production.nodes[0], "__dns_complaints", **{**around, name: value})

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What edges and a CDN keep, and for whom; and the warming. tests/edge has their failures."""
+"""What edges and a CDN cache and for whom, and cache warming. See tests/edge for failures."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ CDN = {
 
 
 class Api(HTTPServer):
-    """Takes purges as both CDNs document it."""
+    """A fake purge API that follows the documentation of both CDNs."""
 
     server_bind = TCPServer.server_bind
 
@@ -69,9 +69,9 @@ class Api(HTTPServer):
 @pytest.fixture(scope="module")
 def machines(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Node]]:
     one = {**WITH_EDGES, "edges": {"edge-1": EDGES["edge-1"]}}
-    with caches(tmp_path_factory.mktemp("edges"), shop, **one, **CDN) as found:
-        follows(found[3:], shop)
-        yield found
+    with caches(tmp_path_factory.mktemp("edges"), shop, **one, **CDN) as cluster:
+        follows(cluster[3:], shop)
+        yield cluster
 
 
 @pytest.fixture(scope="module")
@@ -100,7 +100,7 @@ def at_edge(edge: Node, target: str, headers: dict[str, str] | None = None) -> N
     until(lambda: edge.get(target, headers).found == "HIT")
 
 
-def test_an_edge_keeps_what_the_nodes_keep_and_purges_a_part_alone(nodes: list[Node], edge: Node) -> None:
+def test_edge_caches_like_the_nodes_and_purges_a_single_fragment(nodes: list[Node], edge: Node) -> None:
     many = ",".join(f"cat_p_{number}" for number in range(5000))
     shop.pages["/whole"] = lambda _: tagged(f'[<esi:include src="http://{DOMAIN}/menu" />]', many)
     shop.pages["/menu"] = lambda _: tagged("old", "menu")
@@ -118,7 +118,7 @@ def test_an_edge_keeps_what_the_nodes_keep_and_purges_a_part_alone(nodes: list[N
 
 @pytest.mark.parametrize("method", ["GET", "POST"])
 @pytest.mark.parametrize("tls", [False, True])
-def test_the_application_knows_the_customer_of_an_edge(edge: Node, method: str, tls: bool) -> None:
+def test_application_gets_the_client_address_through_an_edge(edge: Node, method: str, tls: bool) -> None:
     names = ("X-Trivet-For", "X-Trivet-Relay", "X-Trivet-Client", "X-Forwarded-For", "X-Forwarded-Proto")
     made_up = {**dict.fromkeys(names, "own"), "Connection": "X-Forwarded-Proto, X-Forwarded-For"}
     seen = json.loads(edge.get("/echo", made_up, method=method, tls=tls).text)
@@ -126,7 +126,7 @@ def test_the_application_knows_the_customer_of_an_edge(edge: Node, method: str, 
     assert "own" not in seen.values()
 
 
-def test_nobody_gets_the_page_of_another_from_an_edge(edge: Node) -> None:
+def test_edge_separates_customer_groups(edge: Node) -> None:
     def by_session(headers: Message) -> Page:
         if "session=dealer" in headers.get("Cookie", ""):
             return tagged("dealer", "a", ("Set-Cookie", "X-Magento-Vary=d1; path=/"))
@@ -145,7 +145,7 @@ def test_nobody_gets_the_page_of_another_from_an_edge(edge: Node) -> None:
         assert {edge.get(path).status for _ in range(3)} == {200} and shop.made(path) == 3
 
 
-def test_an_edge_keeps_files_that_are_for_all(nodes: list[Node], edge: Node) -> None:
+def test_edge_caches_public_files(nodes: list[Node], edge: Node) -> None:
     year = ("Cache-Control", "max-age=31536000")
     shop.pages["/static/a.css"] = lambda _: Page("old", [year])
     at_edge(edge, "/static/a.css")
@@ -160,7 +160,7 @@ def test_an_edge_keeps_files_that_are_for_all(nodes: list[Node], edge: Node) -> 
         assert {edge.get(f"/static/{number}").found for _ in range(2)} == {"UNCACHEABLE"}
 
 
-def test_an_edge_alone_gets_the_certificate_and_the_tags(nodes: list[Node], edge: Node) -> None:
+def test_only_an_edge_gets_the_certificate_and_tags(nodes: list[Node], edge: Node) -> None:
     assert edge.agent("edge", "certificate") == {"changed": True}
     assert ssl.get_server_certificate((edge.address, 443)) in {
         ssl.get_server_certificate((node.address, 443)) for node in nodes
@@ -177,7 +177,7 @@ def test_an_edge_alone_gets_the_certificate_and_the_tags(nodes: list[Node], edge
         without_key.recv(1)
 
 
-def test_what_an_edge_asks_for_itself_is_counted_apart(nodes: list[Node]) -> None:
+def test_edge_internal_requests_are_counted_separately(nodes: list[Node]) -> None:
     def answered() -> list[int]:
         rows = list(csv.DictReader(nodes[0].proxy("show stat -1 3 -1").removeprefix("# ").splitlines()))
         return [int(row["hrsp_2xx"]) for row in rows if (row["pxname"], row["svname"]) in REQUEST_COUNTERS]
@@ -187,29 +187,35 @@ def test_what_an_edge_asks_for_itself_is_counted_apart(nodes: list[Node]) -> Non
     assert operator.sub(*answered()) == public - own
 
 
-def test_a_cdn_is_offered_the_pages_of_guests_alone(nodes: list[Node]) -> None:
+def test_cdn_may_cache_only_guest_pages(nodes: list[Node]) -> None:
     def offered(target: str, headers: dict[str, str] | None = None, source: str = OTHER_CLIENT) -> Message:
         kept(nodes, target, headers)
         return nodes[0].get(target, headers, source=source).headers
 
     shop.pages["/offer"] = lambda _: tagged("", "one,two")
-    said = offered("/offer")
-    assert said["Surrogate-Key"] == f"{ALL} {path_key(DOMAIN, '/offer')} one two" and "Age" not in said
-    assert (said["Surrogate-Control"], said["Cache-Control"]) == ("max-age=300", "max-age=0, must-revalidate")
+    response_headers = offered("/offer")
+    assert (
+        response_headers["Surrogate-Key"] == f"{ALL} {path_key(DOMAIN, '/offer')} one two"
+        and "Age" not in response_headers
+    )
+    assert (response_headers["Surrogate-Control"], response_headers["Cache-Control"]) == (
+        "max-age=300",
+        "max-age=0, must-revalidate",
+    )
     shop.pages["/many"] = lambda _: tagged("", ",".join(map(str, range(999))))
     shop.pages["/untagged"] = lambda _: tagged("", "")
     shop.pages["/dealer"] = lambda _: tagged("", "a", ("Set-Cookie", "X-Magento-Vary=d1"))
-    for said in (
+    for response_headers in (
         offered("/offer", source=CLIENT),
         offered("/offer", {"Store": "de"}),
         offered("/dealer", {"Cookie": "X-Magento-Vary=d1"}),
         offered("/many"),
         offered("/untagged"),
     ):
-        assert "Surrogate-Control" not in said and "no-store" in said["Cache-Control"]
+        assert "Surrogate-Control" not in response_headers and "no-store" in response_headers["Cache-Control"]
 
 
-def test_no_part_of_a_page_that_a_cdn_keeps_is_made_for_a_session(nodes: list[Node]) -> None:
+def test_cdn_cached_page_has_no_session_fragments(nodes: list[Node]) -> None:
     shop.pages["/frame"] = lambda _: tagged('<esi:include src="/greeting" />', "a")
     shop.pages["/greeting"] = lambda headers: Page(headers.get("Cookie", "guest"))
     kept(nodes, "/frame")
@@ -217,8 +223,8 @@ def test_no_part_of_a_page_that_a_cdn_keeps_is_made_for_a_session(nodes: list[No
     assert (offered.text, own.text) == ("guest", "session=ann") and offered.headers["Surrogate-Key"]
 
 
-def test_a_purge_reaches_the_cdn_again_and_after_a_refusal(nodes: list[Node], api: Api) -> None:
-    """HAProxy gives a purge to any relay. What a relay still owes, it owes once: a refusal swallows the repeats."""
+def test_cdn_purge_is_repeated_and_retried(nodes: list[Node], api: Api) -> None:
+    """HAProxy sends a purge to any relay. A relay queues each key once, so repeats during a refusal are merged."""
     tags = {f"t{number}" for number in range(300)}
     api.status = 429
     purge(nodes[0], *tags)
@@ -232,7 +238,7 @@ def test_a_purge_reaches_the_cdn_again_and_after_a_refusal(nodes: list[Node], ap
     assert max(len(body["surrogate_keys"]) for _, _, body in api.calls) == 256
 
 
-def test_cloudflare_has_words_of_its_own(nodes: list[Node], api: Api) -> None:
+def test_cloudflare_uses_its_own_api_and_headers(nodes: list[Node], api: Api) -> None:
     node = nodes[1]
     node.configure("cache", **{**CDN, "cache_cdn": "cloudflare"})
     node.run("/usr/local/lib/trivet/cache-load-rules").check_returncode()
@@ -241,9 +247,9 @@ def test_cloudflare_has_words_of_its_own(nodes: list[Node], api: Api) -> None:
     until(lambda: ("/zones/Shop1/purge_cache", f"Bearer {TOKEN}", {"tags": [ALL]}) in api.calls)
     shop.pages["/offer"] = lambda _: tagged("", "one,two")
     kept([node], "/offer")
-    said = varnish(node, "/offer", {"X-Trivet-For": "cdn"}).headers
-    assert said["Cache-Tag"] == f"{ALL},{path_key(DOMAIN, '/offer')},one,two"
-    assert said["Cloudflare-CDN-Cache-Control"] == "max-age=300"
+    response_headers = varnish(node, "/offer", {"X-Trivet-For": "cdn"}).headers
+    assert response_headers["Cache-Tag"] == f"{ALL},{path_key(DOMAIN, '/offer')},one,two"
+    assert response_headers["Cloudflare-CDN-Cache-Control"] == "max-age=300"
 
 
 def test_a_lab_purges_no_cdn(production: Environment) -> None:
@@ -252,7 +258,7 @@ def test_a_lab_purges_no_cdn(production: Environment) -> None:
     assert production.value("cache", "production-1", "__cache_relay_settings.cdn", **given, trivet_lab="lab") == ""
 
 
-def test_what_guests_want_is_made_again_after_a_purge_of_all(nodes: list[Node]) -> None:
+def test_popular_guest_pages_are_warmed_after_a_full_purge(nodes: list[Node]) -> None:
     wanted = '/wanted?q=%22a"&b=\\n'
     for path in ("/wanted", "/crawled", "/of-dealers"):
         cookie = [("Set-Cookie", "X-Magento-Vary=d1")] * (path == "/of-dealers")

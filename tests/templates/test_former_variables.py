@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A former variable that nobody took over is refused before anything is touched."""
+"""A deprecated variable that was not migrated is rejected before anything changes."""
 
 from __future__ import annotations
 
@@ -12,5 +12,5 @@ if TYPE_CHECKING:
 def test_the_new_name_is_the_first_problem(production: Environment) -> None:
     node = production.nodes[0]
     others = production.value("base", node, "__base_problems")
-    told = production.value("base", node, "__base_problems", glusterfs_volume="media")
-    assert told == ["glusterfs_volume was renamed to `files_volume`", *others]
+    problems = production.value("base", node, "__base_problems", glusterfs_volume="media")
+    assert problems == ["glusterfs_volume was renamed to `files_volume`", *others]

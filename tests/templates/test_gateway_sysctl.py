@@ -15,7 +15,7 @@ cat "/proc/sys/net/ipv4/conf/$1/arp_ignore"
 
 
 @pytest.mark.parametrize("interface", ["eth0", "eth0.100", "bond0.10.20"])
-def test_they_apply_to_an_interface_with_any_name(production: Environment, interface: str) -> None:
+def test_settings_apply_to_any_interface_name(production: Environment, interface: str) -> None:
     files = production.render("gateway", "production-1", gateway_interface=interface)
     (text,) = (file.content for file in files.values() if "arp_ignore" in file.content)
     command = ["unshare", "--net", "sh", "-ec", LOAD, "sh", interface]

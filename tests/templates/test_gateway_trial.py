@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The doctor lends a gateway address in real networks: a switch, and a router such as clouds have.
+"""The doctor's gateway address test in real networks: a switch, and a cloud-style router.
 
-Each node is a network namespace. The thread of the tests is the controller, in one from which no way leads out.
+Each node is a network namespace. The test thread is the controller, in an isolated namespace.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ ADDRESS = environment().gateways[0]
 
 
 class Network:
-    """Nodes that run what SSH would bring them."""
+    """Fake ``Nodes`` that run commands in network namespaces instead of over SSH."""
 
     def __init__(self, processes: dict[str, int]) -> None:
         self.processes = processes
@@ -40,8 +40,8 @@ class Network:
 
     def send(self, node: Node, command: Sequence[str], source: str, timeout: float) -> RemoteResult:
         words = self.inside(node.name, sys.executable, *command[1:])
-        done = subprocess.run(words, input=source, capture_output=True, text=True, timeout=timeout, check=False)
-        return RemoteResult(node.name, done.returncode, done.stdout, done.stderr)
+        result = subprocess.run(words, input=source, capture_output=True, text=True, timeout=timeout, check=False)
+        return RemoteResult(node.name, result.returncode, result.stdout, result.stderr)
 
     def having(self) -> list[str]:
         """The nodes that have the address."""
@@ -57,7 +57,7 @@ class Network:
 
 @contextmanager
 def nodes(*, routed: bool = False) -> Iterator[Network]:
-    """On one switch; or each behind a router that answers ARP for the addresses that it has given out."""
+    """Create nodes on one switch, or each behind a router that answers ARP for its assigned addresses."""
     with network(), ExitStack() as stack:
         ip("link set lo up", "link add switch type bridge", "link set switch up")
         ip(f"address add {CLIENT}/{32 if routed else 24} dev switch")
@@ -77,56 +77,56 @@ def nodes(*, routed: bool = False) -> Iterator[Network]:
         yield Network(processes)
 
 
-def test_on_a_switch_the_address_moves_and_is_gone_afterwards() -> None:
-    with nodes() as made:
-        assert made.fit() == GatewayRecommendation(
+def test_recommends_arp_on_a_switch_and_removes_the_address() -> None:
+    with nodes() as cluster:
+        assert cluster.fit() == GatewayRecommendation(
             "arp", f"{ADDRESS} on node-2 is reachable from node-3 and this machine"
         )
-        assert made.having() == []
+        assert cluster.having() == []
 
 
-def test_behind_a_router_it_does_not_and_the_balancer_is_named() -> None:
-    with nodes(routed=True) as made:
-        fit = made.fit()
-        assert made.having() == []
+def test_recommends_a_balancer_behind_a_router() -> None:
+    with nodes(routed=True) as cluster:
+        fit = cluster.fit()
+        assert cluster.having() == []
     (problem,) = fit.problems
     assert fit.mode == "balancer" and problem.stops
     assert f"{ADDRESS} on node-2 is unreachable from node-3 and this machine" in problem.reason
     assert "trivet_gateway_mode: balancer in inventories/test" in problem.next_command
 
 
-def test_an_address_that_a_machine_has_behind_its_firewall_is_never_taken() -> None:
-    with nodes() as made:
-        with network(made.processes["node-3"]):
+def test_never_assigns_an_address_used_by_a_firewalled_machine() -> None:
+    with nodes() as cluster:
+        with network(cluster.processes["node-3"]):
             ip(f"address add {ADDRESS}/32 dev eth0")
             silent = "add table inet t; add chain inet t c { type filter hook input priority 0; policy drop; }"
             subprocess.run(["nft", silent], check=True)
-        watch = made.inside("node-1", "ip", "-4", "monitor", "address")
+        watch = cluster.inside("node-1", "ip", "-4", "monitor", "address")
         with subprocess.Popen(watch, stdout=subprocess.PIPE) as changes:
-            fit = made.fit(count=1)
+            fit = cluster.fit(count=1)
             changes.terminate()
             assert changes.communicate()[0] == b""
     (problem,) = fit.problems
     assert fit.mode is None and problem.stops and "answers ARP for it" in problem.reason
 
 
-def test_where_a_converge_has_been_no_address_is_lent() -> None:
-    with nodes(routed=True) as made:
-        made.send = None  # type: ignore[assignment,method-assign]
-        fit = made.fit(is_set_up=True)
+def test_assigns_no_address_after_a_converge() -> None:
+    with nodes(routed=True) as cluster:
+        cluster.send = None  # type: ignore[assignment,method-assign]
+        fit = cluster.fit(is_set_up=True)
     assert fit.mode is None and "is unreachable from this machine" in fit.reason
 
 
 @pytest.mark.parametrize("number", [signal.SIGHUP, signal.SIGKILL])
-def test_the_address_goes_with_its_program_or_by_the_kernels_clock(number: signal.Signals) -> None:
-    asked = {"address": ADDRESS, "interface": "eth0", "own": "192.0.2.12", "port": 80, "word": "word"}
-    with nodes() as made:
-        words = made.inside(
-            "node-2", sys.executable, "-I", "-S", str(Path(address_test.__file__)), "lend", json.dumps(asked)
+def test_address_is_removed_on_exit_or_expires(number: signal.Signals) -> None:
+    arguments = {"address": ADDRESS, "interface": "eth0", "own": "192.0.2.12", "port": 80, "word": "word"}
+    with nodes() as cluster:
+        words = cluster.inside(
+            "node-2", sys.executable, "-I", "-S", str(Path(address_test.__file__)), "lend", json.dumps(arguments)
         )
         with subprocess.Popen(words) as program:
             until(lambda: address_test.sends_token(ADDRESS, 80, "word"), 60)
             program.send_signal(number)
-        shown = subprocess.check_output(made.inside("node-2", "ip", "address", "show", "to", ADDRESS), text=True)
+        shown = subprocess.check_output(cluster.inside("node-2", "ip", "address", "show", "to", ADDRESS), text=True)
     lifetimes = re.findall(r"valid_lft (\w+)", shown)
     assert set(lifetimes) <= ({f"{left}sec" for left in range(5)} if number is signal.SIGKILL else set())

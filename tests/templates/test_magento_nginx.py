@@ -85,7 +85,7 @@ STORES = """applications:
 
 
 def location(path: str) -> str:
-    """Where the file of a URL path is: in a mount, or in the release."""
+    """Return the file of a URL path, in a mount or in the release."""
     return f"shared{path}" if path.startswith(("/media/", "/static/")) else f"app/pub{path}"
 
 

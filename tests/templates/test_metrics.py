@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Metrics from end to end on one node: HAProxy, nginx, PHP-FPM with Excimer, MariaDB, the recorder and its store."""
+"""End-to-end metrics on one node: HAProxy, nginx, PHP-FPM with Excimer, MariaDB, the recorder and its store."""
 
 from __future__ import annotations
 
@@ -78,12 +78,12 @@ def start_store(node: Node) -> None:
 
 @pytest.fixture
 def reader(node: Node, monkeypatch: pytest.MonkeyPatch) -> Reader:
-    """As the controller has one, but without SSH."""
+    """A reader like the controller's, without SSH."""
 
     def agent(_node: Node, *words: str, timeout: float) -> dict[str, object]:
-        if "error" in (said := node.agent(*words)):
-            raise RemoteError(said["error"])
-        return said
+        if "error" in (response := node.agent(*words)):
+            raise RemoteError(response["error"])
+        return response
 
     monkeypatch.setattr(read, "list_runs", lambda *_: ())
     environment = SimpleNamespace(
@@ -96,7 +96,7 @@ def reader(node: Node, monkeypatch: pytest.MonkeyPatch) -> Reader:
 
 @pytest.fixture(scope="module")
 def visited(node: Node) -> dict[str, str]:
-    """The id of the last request for each page. The store is away meanwhile, and for one round."""
+    """The last request ID of each page. The store is down during the requests and for one more interval."""
     node.kill(STORE_UNIT)
     paths = ["/quick/1"] * QUICK + ["/nap", "/carrier", "/orders"] * 2 + ["/pay", "/pay", "/hog", "/leave"]
     ids = {path: node.get(path, {"X-Request-Id": '"forged'}).headers["X-Request-Id"] for path in paths}
@@ -108,9 +108,9 @@ def visited(node: Node) -> dict[str, str]:
     return ids
 
 
-def test_every_request_is_counted_once_though_the_store_was_away(reader: Reader, visited: dict[str, str]) -> None:
-    found = reader.overview(900)
-    routes = {row["route"]: row for row in found["routes"]}
+def test_every_request_is_counted_once_despite_a_store_outage(reader: Reader, visited: dict[str, str]) -> None:
+    result = reader.overview(900)
+    routes = {row["route"]: row for row in result["routes"]}
     assert {name: (row["requests"], row["failures"]) for name, row in routes.items()} == {
         "/quick/*": (QUICK, 0),
         **dict.fromkeys(("/nap", "/carrier", "/orders"), (2, 0)),
@@ -119,13 +119,13 @@ def test_every_request_is_counted_once_though_the_store_was_away(reader: Reader,
         "/leave": (1, 0),
     }
     assert 1 <= routes["/nap"]["median_seconds"] <= 5 and routes["/nap"]["cpu_seconds"] < 0.5
-    assert routes["/hog"]["mean_memory_bytes"] > 25 * 2**20 and found["problems"] == []
-    empty = [chart["name"] for chart in found["charts"] if not chart["lines"]]
+    assert routes["/hog"]["mean_memory_bytes"] > 25 * 2**20 and result["problems"] == []
+    empty = [chart["name"] for chart in result["charts"] if not chart["lines"]]
     assert empty == ["redis"]
 
 
 @pytest.mark.parametrize(("route", "cause"), [("/nap", "nap"), ("/carrier", "askCarrier"), ("/orders", "findOrders")])
-def test_the_second_request_for_a_slow_page_says_why(
+def test_second_request_for_a_slow_page_is_profiled(
     reader: Reader, visited: dict[str, str], route: str, cause: str
 ) -> None:
     profile = reader.route(route, 900)["profile"]
@@ -134,7 +134,7 @@ def test_the_second_request_for_a_slow_page_says_why(
     assert f"Shop\\{cause}" in (first["function"], first["for"])
 
 
-def test_a_slow_statement_has_none_of_its_values(reader: Reader, visited: dict[str, str]) -> None:
+def test_slow_statement_values_are_masked(reader: Reader, visited: dict[str, str]) -> None:
     until(lambda: sum(item["count"] for item in reader.route("/orders", 900)["statements"]) == 2)
     (statement,) = reader.overview(900)["statements"]
     assert statement["text"] == "SELECT * FROM orders WHERE mail = ? OR SLEEP(?)"
@@ -150,23 +150,23 @@ def test_fatal_errors_are_grouped_and_have_no_arguments(reader: Reader, visited:
 
 
 def test_a_request_is_followed_from_nginx_to_its_statement(reader: Reader, visited: dict[str, str]) -> None:
-    until(lambda: (found := reader.request(visited["/orders"]))["lines"] and found["statements"])
-    found = reader.request(visited["/orders"])
-    assert '"GET /orders HTTP/1.1" 200' in found["lines"][0]["line"]
-    assert [item["path"] for item in found["requests"]] == ["/orders"]
+    until(lambda: (result := reader.request(visited["/orders"]))["lines"] and result["statements"])
+    result = reader.request(visited["/orders"])
+    assert '"GET /orders HTTP/1.1" 200' in result["lines"][0]["line"]
+    assert [item["path"] for item in result["requests"]] == ["/orders"]
 
 
 def test_any_page_is_profiled_on_demand_and_not_by_a_customer(
     node: Node, reader: Reader, visited: dict[str, str]
 ) -> None:
     asked = node.get("/quick/2", {"X-Trivet-Profile": "1"}).headers["X-Request-Id"]
-    found = reader.profiled(f"https://{DOMAIN}/nap?a=b")
+    result = reader.profiled(f"https://{DOMAIN}/nap?a=b")
     # The page sleeps for 1100 ms. Samples that a busy machine delivers after its end are lost.
-    assert found["status"] == 200 and 500 <= sum(found["profile"]["stacks"].values()) < 20_000
+    assert result["status"] == 200 and 500 <= sum(result["profile"]["stacks"].values()) < 20_000
     assert reader.request(asked, logs=False)["requests"] == []
 
 
-def test_a_kept_request_becomes_a_span_once_a_collector_is_there(node: Node, visited: dict[str, str]) -> None:
+def test_recorded_request_is_exported_once_the_collector_is_up(node: Node, visited: dict[str, str]) -> None:
     got = []
 
     class Collector(BaseHTTPRequestHandler):
@@ -185,7 +185,7 @@ def test_a_kept_request_becomes_a_span_once_a_collector_is_there(node: Node, vis
     assert int(span["endTimeUnixNano"]) - int(span["startTimeUnixNano"]) > 1e9
 
 
-def test_nonsense_at_the_socket_ends_nothing(node: Node, reader: Reader, visited: dict[str, str]) -> None:
+def test_recorder_survives_invalid_datagrams(node: Node, reader: Reader, visited: dict[str, str]) -> None:
     program = """import socket
 for data in (b"", b"[]", b"[" * 100000, b'{"seconds": NaN}', bytes(range(256))):
     socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(data, "/run/trivet-metrics/php.sock")"""
@@ -193,7 +193,7 @@ for data in (b"", b"[]", b"[" * 100000, b'{"seconds": NaN}', bytes(range(256))):
     assert reader.profiled(f"https://{DOMAIN}/")["requests"][0]["route"] == "/"
 
 
-def test_the_store_takes_a_password_and_says_what_is_wrong_with_a_query(node: Node, reader: Reader) -> None:
+def test_store_requires_a_password_and_reports_query_errors(node: Node, reader: Reader) -> None:
     for path in ("/api/v1/query?query=1", "/federate?match[]=trivet_cpus"):
         assert ask(HTTPConnection(node.address, PORT.default), "GET", path, {}).status == 401
     with pytest.raises(RemoteError, match=r"returned 4\d\d: .*(cannot|unexpected|unparsed)"):
@@ -201,7 +201,7 @@ def test_the_store_takes_a_password_and_says_what_is_wrong_with_a_query(node: No
 
 
 def history(store: Store, begin: int, seconds: int, step: int = 15, **series: object) -> None:
-    """Give the store series, each a function of the seconds since the beginning."""
+    """Write series to the store. Each is a function of the seconds since ``begin``."""
     lines = [
         f"trivet_{name} {value(passed)} {(begin + passed) * 1000}\n"
         for name, value in series.items()
@@ -214,7 +214,7 @@ def history(store: Store, begin: int, seconds: int, step: int = 15, **series: ob
 
 
 def answers_in(seconds: str) -> dict[str, object]:
-    """A request a second, each of which takes up to so long."""
+    """Return series for one request per second with the given maximum duration."""
     buckets = {
         f'php_seconds_bucket{{instance="past",le="{bound}"}}': lambda at, bound=bound: (
             at * (float(bound) >= float(seconds))
@@ -224,8 +224,8 @@ def answers_in(seconds: str) -> dict[str, object]:
     return {**buckets, 'php_seconds_count{instance="past"}': lambda at: at}
 
 
-def test_each_rule_matches_its_trouble_and_nothing_else(node: Node) -> None:
-    """Each case has its own days of the past."""
+def test_each_rule_matches_only_its_condition(node: Node) -> None:
+    """Each case uses different days in the past."""
     store, today = Store(node.address, PASSWORD), int(time.time()) // DAY * DAY
 
     def case(days_ago: int, seconds: int = 900, **series: object) -> dict[str, str] | None:
@@ -258,7 +258,7 @@ def test_each_rule_matches_its_trouble_and_nothing_else(node: Node) -> None:
     assert [store.values(rule["expr"], today - 21 * DAY + 900) for rule in rules] == [[]] * len(ALERT_RULES)
 
 
-def test_the_sale_of_the_last_two_weeks_is_foreseen(node: Node) -> None:
+def test_predicts_a_weekly_load_peak(node: Node) -> None:
     store, nine = Store(node.address, PASSWORD), int(time.time()) // DAY * DAY - 100 * DAY
     machine = {"workers": lambda _: 10, "cpus": lambda _: 2, "php_cpu_seconds_total": lambda at: at / 10}
     for weeks, sale in ((2, 30), (1, 36), (0, 1)):
@@ -267,11 +267,11 @@ def test_the_sale_of_the_last_two_weeks_is_foreseen(node: Node) -> None:
     limits = demand.Limits(max=9)
 
     def wanted(minutes_before: int) -> int:
-        found = {
+        result = {
             name: store.values(query, nine - minutes_before * 60) for name, query in demand.queries(limits).items()
         }
         return demand.decide(
-            limits, demand.Demand(**{name: one[0][1] for name, one in found.items() if one}), 3, 0
+            limits, demand.Demand(**{name: one[0][1] for name, one in result.items() if one}), 3, 0
         ).wanted
 
     assert (wanted(40), wanted(20)) == (0, 2)

@@ -24,18 +24,18 @@ def test_requests_wait_for_busy_servers_and_not_for_dead_ones(tmp_path: Path) ->
                 return node.get(target, source=node.address).status
 
         with ThreadPoolExecutor(12) as customers:
-            # One that was held, and is with its server when that fails the checks.
+            # A request that was held, and has reached its server when the health checks fail.
             node.proxy("set server handover/web state maint")
             calm.clear()
-            asked = [customers.submit(status, "/slow")]
+            requests = [customers.submit(status, "/slow")]
             until(lambda: ",hold,0,0,1," in node.proxy("show stat web 4 -1"))
             node.proxy("set server handover/web state ready")
             until(lambda: ",DOWN," in node.proxy("show stat web 4 -1"))
-            asked += [customers.submit(status, "/") for _ in range(11)]
+            requests += [customers.submit(status, "/") for _ in range(11)]
             time.sleep(1.5)
-            assert not any(request.done() for request in asked)
+            assert not any(request.done() for request in requests)
             calm.set()
-            assert [request.result() for request in asked] == [200] * 12
+            assert [request.result() for request in requests] == [200] * 12
 
         shop.pages["/health_check.php"] = lambda _headers: Page(status=500)
         until(lambda: ",DOWN," in node.proxy("show stat web 4 -1"))

@@ -46,7 +46,7 @@ def test_a_wrong_fingerprint_fails_a_plain_playbook(on_trixie: Environment, sett
         sources(on_trixie, php_source={**settings["php_source"], "fingerprint": "AB" * 20})
 
 
-def test_apt_takes_from_the_sources_only_what_they_are_for(
+def test_apt_selects_only_the_intended_packages_from_each_source(
     on_trixie: Environment, settings: dict[str, Any], tmp_path: Path
 ) -> None:
     for file in sources(on_trixie, **settings)["files"]:

@@ -68,7 +68,7 @@ def test_a_private_file_is_denied_under_every_prefix(shop: Site, prefix: str, na
         *("/media/custom_options/../quote/a.png", "/media/custom.._options/a.png"),
     ],
 )
-def test_no_other_path_leads_to_it(shop: Site, target: str) -> None:
+def test_alternative_paths_to_private_files_are_denied(shop: Site, target: str) -> None:
     assert shop.ask(target).status == 403
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""HAProxy of both releases with the role's configuration, and the agent: a reload cuts no session with the database."""
+"""Reloading HAProxy closes no database session, on either Debian release."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ python3 reloading.py || tail -n 30 log >&2"""
 
 
 @pytest.mark.parametrize("release", ["daemons", "daemons_of_trixie"])
-def test_sessions_outlive_a_reload_and_not_their_server(
+def test_sessions_survive_a_reload_and_end_with_their_server(
     release: str, request: pytest.FixtureRequest, production: Environment
 ) -> None:
     root = request.getfixturevalue(release)
@@ -47,18 +47,18 @@ def test_sessions_outlive_a_reload_and_not_their_server(
         shutil.copytree(ROOT / "src/trivet", folder / "trivet")
         shutil.copy(Path(__file__).with_name("reloading.py"), folder)
         root.write(files)
-        ended = root.check(COMMAND.format(others=" ".join(others)), own, 180)
+        result = root.check(COMMAND.format(others=" ".join(others)), own, 180)
         shutil.rmtree(folder)
-    assert ended.stdout.splitlines() == [
+    assert result.stdout.splitlines() == [
         "outlive the reload: True",
         "in flight: 1",
-        "ends with a hand-over: True",
+        "ends with a switchover: True",
         "ends with its node: True",
         "others go on: True",
-    ], ended.stdout + ended.stderr[-3000:]
+    ], result.stdout + result.stderr[-3000:]
 
 
-def test_the_agent_ends_sessions_where_haproxy_would(production: Environment) -> None:
+def test_agent_closes_sessions_of_the_same_backends_as_haproxy(production: Environment) -> None:
     written = production.written("haproxy", cache_enabled=True)
     sections = written[str(HAPROXY_FILE.default)].content.split("\nbackend ")[1:]
     spared = {section.split()[0] for section in sections if "on-marked-down shutdown-sessions" not in section}

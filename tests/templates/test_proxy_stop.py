@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How long the unit waits for a real HAProxy that was told to stop."""
+"""How long the unit waits for a real HAProxy during a graceful stop."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.templates.edge import Page, Shop, edge, network, until
 WAIT = "/usr/local/lib/trivet/haproxy-wait-idle"
 
 
-def test_a_stop_waits_for_a_request_and_for_a_client_that_is_still_there(tmp_path: Path) -> None:
+def test_stop_waits_for_requests_and_idle_clients(tmp_path: Path) -> None:
     shop, answering = Shop(), threading.Event()
     shop.pages["/slow"] = lambda _headers: Page("well" if answering.wait(60) else "")
     with edge(tmp_path, shop, []) as (node, *_), ThreadPoolExecutor(2) as threads:
@@ -23,7 +23,7 @@ def test_a_stop_waits_for_a_request_and_for_a_client_that_is_still_there(tmp_pat
             with network(node.process):
                 return node.get("/slow", source=node.address).text
 
-        asked = threads.submit(customer)
+        request = threads.submit(customer)
         until(lambda: shop.made("/slow") == 1)
         with socket.create_connection((node.address, 80)) as idle:
             until(lambda: ",FRONTEND,,,2," in node.proxy("show stat public 1 -1"))
@@ -31,7 +31,7 @@ def test_a_stop_waits_for_a_request_and_for_a_client_that_is_still_there(tmp_pat
             time.sleep(1)
             assert not waited.done()
             answering.set()
-            assert asked.result() == "well"
+            assert request.result() == "well"
             time.sleep(1)
             assert not waited.done()
             idle.sendall(b"GET / HTTP/1.1\r\nHost: shop.example\r\n\r\n")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What role rabbitmq writes, and what HAProxy does with it where the environment has it."""
+"""The files of the rabbitmq role, and HAProxy's configuration when RabbitMQ is enabled."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ COOKIE = "/var/lib/rabbitmq/.erlang.cookie"
 ON = {"rabbitmq_enabled": True}
 
 
-def test_a_broker_listens_on_the_node_s_own_address_alone(production: Environment) -> None:
+def test_broker_listens_only_on_the_node_address(production: Environment) -> None:
     node = production.nodes[1]
     files = production.written("rabbitmq", node)
     assert files[CONF].settings["listeners.tcp.1"] == "192.0.2.12:5672"
@@ -24,25 +24,25 @@ def test_a_broker_listens_on_the_node_s_own_address_alone(production: Environmen
     assert listens == ["ListenStream=", "ListenStream=127.0.0.1:4369", "ListenStream=192.0.2.12:4369"]
 
 
-def test_a_broker_is_called_as_its_node_is(production: Environment) -> None:
+def test_broker_is_named_after_its_node(production: Environment) -> None:
     lines = production.written("rabbitmq", production.nodes[2])[ENV].lines
     assert "NODENAME=rabbit@production-3" in lines
     assert not [line for line in lines if "LONGNAME" in line]
 
 
-def test_a_minority_pauses_where_there_can_be_one(production: Environment, integration: Environment) -> None:
+def test_only_a_cluster_uses_pause_minority(production: Environment, integration: Environment) -> None:
     assert production.written("rabbitmq")[CONF].settings["cluster_partition_handling"] == "pause_minority"
     assert integration.written("rabbitmq")[CONF].settings["cluster_partition_handling"] == "ignore"
 
 
-def test_the_log_that_is_kept_in_memory_fits_into_the_limit(production: Environment) -> None:
+def test_wal_fits_in_the_memory_limit(production: Environment) -> None:
     files = production.written("rabbitmq")
     limit = int(files[LIVE].settings["vm_memory_high_watermark.absolute"])
     assert limit == 256 * 2**20
     assert int(files[CONF].settings["raft.wal_max_size_bytes"]) == limit // 4
 
 
-def test_a_message_may_be_as_large_with_either_version(production: Environment, on_trixie: Environment) -> None:
+def test_max_message_size_is_equal_in_both_versions(production: Environment, on_trixie: Environment) -> None:
     name = "max_message_size"
     assert name not in production.written("rabbitmq")[CONF].settings
     assert on_trixie.written("rabbitmq")[CONF].settings[name] == str(128 * 2**20)
@@ -64,7 +64,7 @@ def test_a_plugin_with_a_port_listens_on_127_0_0_1(plugin: str, production: Envi
     assert production.written("rabbitmq")["/etc/rabbitmq/enabled_plugins"].content == "[].\n"
 
 
-def test_the_proxies_have_it_only_where_the_environment_has_it(production: Environment) -> None:
+def test_haproxy_has_rabbitmq_only_when_enabled(production: Environment) -> None:
     path = "/etc/haproxy/haproxy.cfg"
     assert "rabbitmq" not in production.written("haproxy")[path].content
     lines = production.written("haproxy", **ON)[path].lines

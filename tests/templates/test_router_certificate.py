@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The wildcard of branch environments: by lego from Pebble, shown by the router's real HAProxy."""
+"""The wildcard certificate of branch environments: ordered by lego from Pebble, served by the router's HAProxy."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ OF_ROUTER = {
     "acme_dns_wait": False,
     "trivet_secrets": {},
 }
-LOOK = """import dataclasses, json, sys
+RENEW_SCRIPT = """import dataclasses, json, sys
 sys.path.insert(0, "/source")
 from trivet.branches.certificate import renew_certificate
 print(json.dumps(dataclasses.asdict(renew_certificate(retry="--retry" in sys.argv))))"""
@@ -61,10 +61,10 @@ def start_router(node: Node) -> None:
     until(lambda: node.run("bash", "-c", ": </dev/tcp/127.0.0.1/443").returncode == 0)
 
 
-def look(node: Node, *words: str) -> dict[str, Any]:
-    done = node.run("python3", "-c", LOOK, *words)
-    assert done.returncode == 0, done.stderr
-    return dict(json.loads(done.stdout))
+def renew(node: Node, *words: str) -> dict[str, Any]:
+    result = node.run("python3", "-c", RENEW_SCRIPT, *words)
+    assert result.returncode == 0, result.stderr
+    return dict(json.loads(result.stdout))
 
 
 def age(node: Node) -> None:
@@ -73,33 +73,33 @@ def age(node: Node) -> None:
     record.write_text(json.dumps(json.loads(record.read_text()) | aged))
 
 
-def test_it_is_ordered_and_renewed_under_load_and_outlasts_a_restart(router: Node) -> None:
+def test_orders_and_renews_under_load_and_survives_a_restart(router: Node) -> None:
     with load(lambda _number: router.get("/", BRANCH, tls=True), customers=2):
-        said = look(router)
-        assert (said["changed"], said["failure"]) == (True, "")
+        result = renew(router)
+        assert (result["changed"], result["failure"]) == (True, "")
         first = shown(router)
-        assert names(router) == {f"*.{DOMAIN}", DOMAIN} and not look(router)["changed"]
+        assert names(router) == {f"*.{DOMAIN}", DOMAIN} and not renew(router)["changed"]
         age(router)
-        assert look(router)["changed"]
+        assert renew(router)["changed"]
     second = shown(router)
     router.kill("haproxy")
-    assert look(router)["failure"], "a router that does not run is told of"
+    assert renew(router)["failure"], "a stopped router must be reported"
     start_router(router)
     assert shown(router) == second != first
     for name in ("acme.json", "account.key", "certificate.pem"):
         assert (router.root / FOLDER / name).stat().st_mode & 0o077 == 0
 
 
-def test_after_a_failed_renewal_the_former_serves(router: Node) -> None:
-    look(router)
+def test_failed_renewal_keeps_the_previous_certificate(router: Node) -> None:
+    renew(router)
     before = shown(router)
     age(router)
     router.write("/provider", "#!/bin/sh\nexit 3\n", 0o755)
-    failed = look(router)
+    failed = renew(router)
     assert "exit status 3" in failed["failure"] and failed["ends"] > time.time() and shown(router) == before
     router.write("/provider", PROVIDER, 0o755)
-    assert look(router) == failed, "not within the hour"
-    assert look(router, "--retry")["failure"] == "" and shown(router) != before
+    assert renew(router) == failed, "no retry within an hour"
+    assert renew(router, "--retry")["failure"] == "" and shown(router) != before
 
 
 @pytest.mark.parametrize(
@@ -112,7 +112,7 @@ def test_after_a_failed_renewal_the_former_serves(router: Node) -> None:
         ({"acme_email": ""}, "acme_email"),
     ],
 )
-def test_bad_input_is_refused_by_its_name(production: Environment, given: dict[str, Any], name: str) -> None:
+def test_invalid_variable_is_named_in_the_error(production: Environment, given: dict[str, Any], name: str) -> None:
     variables = {**ON, **OF_ROUTER, "haproxy_certificate": "that of the nodes", **given}
     (complaint,) = production.value("acme", production.nodes[0], "__acme_complaints", **variables)
     assert name in complaint

@@ -17,11 +17,11 @@ from trivet.node.services.application.sessions import SessionStore, copy
 
 @pytest.fixture(scope="module")
 def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
-    with machines(tmp_path_factory.mktemp("sessions"), PACKAGES, [], 1) as (found,):
+    with machines(tmp_path_factory.mktemp("sessions"), PACKAGES, [], 1) as (machine,):
         for port in (7001, 7002):
-            found.start(f"redis-{port}", f"redis-server --port {port} --requirepass secret --save ''")
-            until(lambda port=port: found.run("redis-cli", "-p", str(port), "ping").returncode == 0, 30)
-        yield found
+            machine.start(f"redis-{port}", f"redis-server --port {port} --requirepass secret --save ''")
+            until(lambda port=port: machine.run("redis-cli", "-p", str(port), "ping").returncode == 0, 30)
+        yield machine
 
 
 def test_sessions_are_copied_with_their_lifetime(node: Node) -> None:
@@ -48,9 +48,9 @@ def test_every_cache_frontend_and_preload_key_gets_the_prefix(node: Node) -> Non
     node.write("/tmp/env.php", f"<?php return ['cache' => ['frontend' => {frontends}]];")
     for prefix in ("t0123456789a_", "tfedcba98765_"):
         node.run("php", "-r", magento.REWRITE_ENV_PHP, "--", "/tmp/env.php", "/none", "", prefix).check_returncode()
-        found = json.loads(node.run("php", "-r", "echo json_encode(require '/tmp/env.php');").stdout)["cache"][
+        configured = json.loads(node.run("php", "-r", "echo json_encode(require '/tmp/env.php');").stdout)["cache"][
             "frontend"
         ]
-        assert {item["id_prefix"] for item in found.values()} == {prefix}
-        assert found["default"]["backend_options"]["remote"]["preload_keys"] == [f"{prefix}EAV:hash"]
-        assert found["stale_cache_enabled"]["backend_options"]["preload_keys"] == [f"{prefix}SYSTEM"]
+        assert {item["id_prefix"] for item in configured.values()} == {prefix}
+        assert configured["default"]["backend_options"]["remote"]["preload_keys"] == [f"{prefix}EAV:hash"]
+        assert configured["stale_cache_enabled"]["backend_options"]["preload_keys"] == [f"{prefix}SYSTEM"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a real HAProxy does with the requests that a node has when it loses its power, and so closes nothing."""
+"""How a real HAProxy handles requests in flight on a node that loses power and so closes no connections."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.templates.edge import Page, Shop, edge, ip, network, until
 SILENT_SECONDS = 3
 
 
-def test_a_slow_node_is_waited_for_and_a_silent_one_is_not(tmp_path: Path) -> None:
+def test_waits_for_a_slow_node_but_not_for_an_unreachable_one(tmp_path: Path) -> None:
     shop, answering = Shop(), threading.Event()
     shop.pages["/slow"] = lambda _headers: Page("well" if answering.wait(60) else "")
     with edge(tmp_path, shop, []) as (first, dying, third), ThreadPoolExecutor(3) as customers:
@@ -25,16 +25,16 @@ def test_a_slow_node_is_waited_for_and_a_silent_one_is_not(tmp_path: Path) -> No
         for other in (first, third):
             first.proxy(f"set weight web/{other.name} 0")
         kinds = [("GET", {}), ("POST", {"Idempotency-Key": "1"}), ("POST", {})]
-        asked = [customers.submit(status, *kind) for kind in kinds]
+        requests = [customers.submit(status, *kind) for kind in kinds]
         until(lambda: shop.made("/slow") == 3)
         first.proxy(f"set weight web/{third.name} 1")
         time.sleep(SILENT_SECONDS + 2)
-        assert shop.made("/slow") == 3 and not any(request.done() for request in asked)
+        assert shop.made("/slow") == 3 and not any(request.done() for request in requests)
 
         ip(f"link set {dying.name} nomaster")
         died = time.monotonic()
         answering.set()
-        assert [request.result() for request in asked] == [200, 200, 502]
+        assert [request.result() for request in requests] == [200, 200, 502]
         assert time.monotonic() - died < SILENT_SECONDS + 2
         # The order without a key was not sent twice.
         assert shop.made("/slow") == 5

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What matters in the files that the roles write: who listens where, who is asked, what stays secret."""
+"""The files that the roles write: listen addresses, backends, health checks and secrets."""
 
 from __future__ import annotations
 
@@ -27,30 +27,30 @@ ADDRESSES = dict(zip(NODES, ["192.0.2.11", "192.0.2.12", "192.0.2.13"], strict=T
 
 
 @pytest.mark.parametrize("role", ROLES)
-def test_a_secret_is_in_no_file_that_everybody_may_read(role: str, production: Environment) -> None:
+def test_no_secret_is_world_readable(role: str, production: Environment) -> None:
     readable = [file for file in production.written(role).values() if int(file.mode, 8) & 0o007]
     leaks = [(file.dest, name) for file in readable for name, value in SECRETS.items() if value in file.content]
     assert leaks == []
 
 
 @pytest.mark.parametrize("role", ROLES)
-def test_a_shell_script_has_no_trap(role: str, production: Environment) -> None:
+def test_shell_scripts_pass_shellcheck(role: str, production: Environment) -> None:
     for name, file in production.written(role).items():
         if re.match(r"#!.*[/ ](ba)?sh\n", file.content):
-            done = subprocess.run(["shellcheck", "-"], input=file.content, capture_output=True, text=True)
-            assert done.returncode == 0, f"{name}: {done.stdout}"
+            result = subprocess.run(["shellcheck", "-"], input=file.content, capture_output=True, text=True)
+            assert result.returncode == 0, f"{name}: {result.stdout}"
 
 
 @pytest.mark.parametrize("role", ROLES)
-def test_nothing_but_root_may_write_a_configuration(role: str, production: Environment) -> None:
-    # What a daemon owns is written once and then its own. Erlang reads its cookie from a file of the broker's own only.
+def test_only_root_can_write_configuration(role: str, production: Environment) -> None:
+    # A daemon's own files are written only once. Erlang requires the cookie to be owned by the broker.
     owned = ("/var/lib/rabbitmq/.erlang.cookie",)
     files = [file for file in production.written(role).values() if not file.only_once and file.dest not in owned]
     assert [file.dest for file in files if file.owner != "root" or int(file.mode, 8) & 0o022] == []
 
 
 @pytest.mark.parametrize("role", ROLES)
-def test_every_node_writes_the_same_files_and_leaves_no_template_behind(role: str, production: Environment) -> None:
+def test_every_node_writes_the_same_fully_rendered_files(role: str, production: Environment) -> None:
     written = [production.written(role, node) for node in production.nodes]
     assert written[0].keys() == written[1].keys() == written[2].keys()
     assert [file.dest for files in written for file in files.values() if "{{" in file.content] == []
@@ -98,12 +98,12 @@ LISTENERS = {
 
 
 @pytest.mark.parametrize("backend", BACKENDS)
-def test_haproxy_asks_every_node_and_checks_it(backend: str, production: Environment) -> None:
+def test_haproxy_backend_lists_and_checks_every_node(backend: str, production: Environment) -> None:
     port, service, hold = BACKENDS[backend]
     assert service == BACKEND_SERVICES[backend]
     section = haproxy(production)[f"backend {backend}"]
-    found = servers(section)
-    nodes = found[: len(NODES)]
+    all_servers = servers(section)
+    nodes = all_servers[: len(NODES)]
     assert [(words[1], words[2]) for words in nodes] == [(name, f"{ADDRESSES[name]}:{port}") for name in NODES]
     for words in nodes:
         text = " ".join(words)
@@ -111,18 +111,18 @@ def test_haproxy_asks_every_node_and_checks_it(backend: str, production: Environ
         assert f'agent-send "{service}\\n"' in text
     assert any(line.startswith("default-server check inter ") for line in section)
     assert any(line.startswith(("option httpchk", "option tcp-check")) for line in section)
-    extra = found[len(NODES) :]
+    extra = all_servers[len(NODES) :]
     if hold is None:
         assert extra == []
     else:
         assert [words[1:3] for words in extra] == [["hold", f"127.0.0.1:{hold}"]]
-        # That of the web servers is no backup: the page cache must see that none of them is up.
+        # The web hold server is not a backup: the page cache must see when no web server is up.
         assert ("weight" if backend == "web" else "backup") in extra[0]
         overload = " || { nbsrv(web) lt 1 }" if backend == "web" else ""
         assert f"use-server hold if !{{ srv_is_up(handover/{backend}) }}{overload}" in section
 
 
-def test_haproxy_has_the_backends_of_the_contract_and_no_other(production: Environment) -> None:
+def test_haproxy_has_exactly_the_backends_of_the_specs(production: Environment) -> None:
     sections = haproxy(production)
     backends = {name.split()[1] for name in sections if name.startswith("backend ")}
     assert backends == {*BACKENDS, "handover"}
@@ -147,22 +147,22 @@ def test_haproxy_keeps_one_writer_that_all_proxies_agree_on(production: Environm
         assert f"localpeer {node}" in sections["global"]
 
 
-def test_haproxy_repeats_only_what_does_no_harm(production: Environment) -> None:
+def test_haproxy_retries_only_idempotent_requests(production: Environment) -> None:
     sections = haproxy(production)
     never = "http-request disable-l7-retry unless { method GET HEAD OPTIONS }"
     assert never in sections["backend search"]
     keyed = "{ req.hdr(Idempotency-Key) -m found }"
     assert f"{never} || {keyed}" in sections["backend web"]
-    # It can repeat only what it has whole.
+    # HAProxy can retry only a fully buffered request.
     assert f"http-request wait-for-body time 10s if {keyed}" in sections["backend web"]
 
 
 def test_haproxy_of_one_node(integration: Environment) -> None:
     sections = haproxy(integration)
     for backend, (port, _service, hold) in BACKENDS.items():
-        found = [words[1:3] for words in servers(sections[f"backend {backend}"])]
-        wanted = [["integration-1", f"203.0.113.11:{port}"]]
-        assert found == wanted + ([["hold", f"127.0.0.1:{hold}"]] if hold else [])
+        actual = [words[1:3] for words in servers(sections[f"backend {backend}"])]
+        expected = [["integration-1", f"203.0.113.11:{port}"]]
+        assert actual == expected + ([["hold", f"127.0.0.1:{hold}"]] if hold else [])
     # A lone primary has no replica to wait for.
     assert not any("connected_slaves" in line for lines in sections.values() for line in lines)
 
@@ -185,7 +185,7 @@ REDIRECT = "http-request redirect scheme https code 301 unless { ssl_fc }"
         ({"haproxy_certificate": "PEM", "haproxy_redirect_to_https": False, "haproxy_hsts_seconds": 60}, False, 60),
     ],
 )
-def test_customers_are_sent_to_https_where_their_browsers_trust_it(
+def test_redirects_to_https_with_a_trusted_certificate(
     given: dict[str, Any], redirected: bool, remembered: int | None, production: Environment
 ) -> None:
     frontend = haproxy(production, **given)["frontend public"]
@@ -195,14 +195,12 @@ def test_customers_are_sent_to_https_where_their_browsers_trust_it(
 
 
 @pytest.mark.parametrize(("allowed", "rules"), [(False, 2), (True, 0)])
-def test_answers_for_other_sites_are_compressed_where_that_is_said(
-    allowed: bool, rules: int, production: Environment
-) -> None:
+def test_cross_site_compression_is_configurable(allowed: bool, rules: int, production: Environment) -> None:
     frontend = haproxy(production, haproxy_compress_for_other_sites=allowed)["frontend public"]
     assert len([line for line in frontend if line.startswith("http-request del-header Accept-Encoding")]) == rules
 
 
-def test_the_certificate_is_readable_by_root_alone() -> None:
+def test_only_root_can_read_the_certificate() -> None:
     folder = ROOT / "roles/haproxy/tasks"
     tasks = [
         task
@@ -229,9 +227,9 @@ HARDENING_OFF: dict[str, Any] = {
 }
 
 
-def test_nothing_that_hardens_says_who_may_log_in(production: Environment) -> None:
+def test_hardening_does_not_restrict_ssh_login(production: Environment) -> None:
     settings = production.written("base", __base_look=SSH_SEEN)["/etc/ssh/sshd_config.d/trivet.conf"].lines
-    # Of each of these a wrong value would lock an operator out.
+    # A wrong value for any of these would lock an operator out.
     ways_in = (
         "Permit",
         "Auth",
@@ -294,7 +292,7 @@ def test_mariadb_of_a_member(number: int, node: str, production: Environment) ->
     assert options["gcache.recover"] == options["pc.recovery"] == "yes"
 
 
-def test_mariadb_speaks_often_while_the_group_changes(production: Environment) -> None:
+def test_galera_uses_short_membership_intervals(production: Environment) -> None:
     def beats(**overrides: str) -> tuple[str, str, str]:
         line = production.written("database", **overrides)[CNF].settings["wsrep_provider_options"]
         options = dict(item.split("=", 1) for item in line.strip('"').split(";"))
@@ -313,7 +311,7 @@ def test_mariadb_speaks_often_while_the_group_changes(production: Environment) -
 def test_mariadb_of_one_node_forms_its_own_cluster(integration: Environment) -> None:
     settings = integration.written("database")[CNF].settings
     assert settings["wsrep_cluster_address"] == "gcomm://"
-    # As if there were three, so that a cluster that grows keeps the ids apart.
+    # As for three nodes, so that IDs stay unique if the cluster grows.
     assert settings["auto_increment_increment"] == "3"
     assert settings["wsrep_cluster_name"] == "trivet-integration"
 
@@ -329,15 +327,17 @@ def test_tables_get_the_same_collation_from_every_version_of_mariadb(
     assert own[LIVE_CNF].settings[name] == f"'{asked}'"
 
 
-def test_only_the_start_that_it_is_for_forms_a_new_cluster(production: Environment) -> None:
-    """Versions of MariaDB differ in where they are told so, and in whether they forget it."""
+def test_bootstrap_flag_is_removed_after_start(production: Environment) -> None:
+    """MariaDB versions differ in which flag file they read, and in whether they remove it."""
     lines = production.written("database")["/etc/systemd/system/mariadb.service.d/trivet.conf"].lines
     removed = " ".join(line for line in lines if line.startswith("ExecStartPost=+-/bin/rm"))
     assert {"/run/mariadb-wsrep-new-cluster", "/run/mysqld/wsrep-new-cluster"} <= set(removed.split())
 
 
 @pytest.mark.parametrize(("cpus", "memory", "pool"), [(2, 3840, 960), (16, 30720, 7680)])
-def test_mariadb_follows_the_size(cpus: int, memory: int, pool: int, sized: Callable[[int, int], Environment]) -> None:
+def test_mariadb_scales_with_node_size(
+    cpus: int, memory: int, pool: int, sized: Callable[[int, int], Environment]
+) -> None:
     settings = sized(cpus, memory).written("database")[LIVE_CNF].settings
     assert settings["innodb_buffer_pool_size"] == str(pool * 2**20)
     assert settings["wsrep_slave_threads"] == str(max(4, cpus * 2))
@@ -376,7 +376,7 @@ def test_redis_begins_with_one_primary(instance: str, production: Environment) -
     port = {"cache": 6380, "session": 6390}[instance]
     replica = [f"replicaof 192.0.2.11 {port}"]
     assert [file.lines for file in owned] == [[], replica, replica]
-    # Sentinel changes it; a later run must not take that back.
+    # Sentinel rewrites this file; a later run must not revert it.
     assert all(file.only_once and file.owner == "redis" and file.mode == "0600" for file in owned)
 
 
@@ -399,28 +399,28 @@ NODE_PORTS = CLUSTER_PORTS | {8080, 9700, 9701, 10000}
 
 def ports(text: str) -> set[int]:
     """Ports of an nftables set or of one port."""
-    found: set[int] = set()
+    numbers: set[int] = set()
     for part in text.strip("{} ").split(","):
         first, _dash, last = part.strip().partition("-")
-        found.update(range(int(first), int(last or first) + 1))
-    return found
+        numbers.update(range(int(first), int(last or first) + 1))
+    return numbers
 
 
-def test_the_firewall_opens_only_what_the_contract_says(production: Environment) -> None:
+def test_firewall_opens_only_the_ports_of_the_specs(production: Environment) -> None:
     lines = production.written("base")["/etc/nftables.conf"].lines
     assert "type filter hook input priority filter; policy drop;" in lines
     assert "type filter hook forward priority filter; policy drop;" in lines
     assert "elements = { 192.0.2.11, 192.0.2.12, 192.0.2.13 }" in lines
     opened = [re.search(r"(.*?)\b(tcp|udp) dport (\{[^}]*\}|\d+) accept$", line) for line in lines]
-    found = [(match[1].strip(), match[2], ports(match[3])) for match in opened if match]
-    assert found == [
+    rules = [(match[1].strip(), match[2], ports(match[3])) for match in opened if match]
+    assert rules == [
         ("", "tcp", {80, 443}),
         ("ip saddr @nodes", "tcp", NODE_PORTS),
         ("ip saddr @nodes", "udp", {4567}),
         ("ip saddr 0.0.0.0/0", "tcp", {22}),
         ("ip6 saddr ::/0", "tcp", {22}),
     ]
-    # What remains accepts no port: lo, the hand-over's mark, VRRP of the nodes, known connections, ICMP.
+    # The other rules open no port: lo, the switchover mark, VRRP of the nodes, established connections, ICMP.
     others = [line for line in lines if "accept" in line and " dport " not in line]
     assert all(re.match(r'iif "lo"|meta mark|ip saddr @nodes|ct state established|icmp', line) for line in others)
     assert not {3304, 3306, *range(6370, 6374), 3305, 6368, 6369} & NODE_PORTS
@@ -435,7 +435,7 @@ def test_the_firewall_takes_ssh_from_the_admin_networks_only(production: Environ
     ]
 
 
-def test_the_firewall_lets_in_where_ssh_listens(production: Environment) -> None:
+def test_firewall_opens_the_actual_ssh_ports(production: Environment) -> None:
     look = {"stdout": "clock\nssh 2222\nssh 22\n", "stdout_lines": ["clock", "ssh 2222", "ssh 22"]}
     lines = production.written("base", __base_look=look)["/etc/nftables.conf"].lines
     assert "ip saddr 0.0.0.0/0 tcp dport { 22, 2222 } accept" in lines
@@ -451,16 +451,16 @@ def test_the_firewall_replaces_its_own_table_only(production: Environment) -> No
 
 
 def instances(environment: Environment, node: str) -> list[dict[str, Any]]:
-    """The gateway addresses as keepalived of the node has them."""
+    """Return the VRRP instances in the node's keepalived.conf."""
     text = "\n".join(environment.written("gateway", node)["/etc/keepalived/keepalived.conf"].lines)
-    found = []
+    entries = []
     for block in re.findall(r"^vrrp_instance .*?(?=^vrrp_instance |\Z)", text, re.MULTILINE | re.DOTALL):
         peers = re.search(r"unicast_peer \{(.*?)\}", block, re.DOTALL)
         address = re.search(r"virtual_ipaddress \{\s*(\S+)", block)
         router = re.search(r"virtual_router_id (\d+)", block)
         priority = re.search(r"priority (\d+)", block)
         assert peers and address and router and priority
-        found.append(
+        entries.append(
             {
                 "address": address[1],
                 "router": int(router[1]),
@@ -470,7 +470,7 @@ def instances(environment: Environment, node: str) -> list[dict[str, Any]]:
                 "settling": "settling" in block.split(),
             }
         )
-    return found
+    return entries
 
 
 def test_keepalived_gives_each_address_a_home_and_a_ring_of_successors(production: Environment) -> None:
@@ -482,37 +482,37 @@ def test_keepalived_gives_each_address_a_home_and_a_ring_of_successors(productio
         ring = NODES[number:] + NODES[:number]
         assert sorted(NODES, key=lambda node: -by_node[node][number]["priority"]) == ring
         assert len({entry["priority"] for entry in here}) == 3
-        # Only the home takes the address at once; the others wait until they have settled.
+        # Only the home node takes the address immediately; the others wait until they have settled.
         assert [node for node in NODES if not by_node[node][number]["settling"]] == ring[:1]
 
 
 @pytest.mark.parametrize("node", NODES)
 def test_keepalived_of_a_node(node: str, production: Environment) -> None:
-    found = instances(production, node)
-    assert len({entry["router"] for entry in found}) == 3
-    assert all(entry["nopreempt"] for entry in found)
+    entries = instances(production, node)
+    assert len({entry["router"] for entry in entries}) == 3
+    assert all(entry["nopreempt"] for entry in entries)
     peers = [address for name, address in ADDRESSES.items() if name != node]
-    assert all(entry["peers"] == peers for entry in found)
+    assert all(entry["peers"] == peers for entry in entries)
     lines = production.written("gateway", node)["/etc/keepalived/keepalived.conf"].lines
     assert lines.count(f"unicast_src_ip {ADDRESSES[node]}") == 3
 
 
-def test_keepalived_repeats_itself_before_a_former_holder_forwards_no_more(production: Environment) -> None:
+def test_keepalived_repeats_garp_before_forwarding_ends(production: Environment) -> None:
     lines = production.written("gateway", NODES[0])["/etc/keepalived/keepalived.conf"].lines
     delays = {line.split()[1] for line in lines if line.startswith("vrrp_garp_master_delay")}
     assert {float(delay) + 0.5 for delay in delays} == {ANNOUNCED_SECONDS}
 
 
-def test_keepalived_of_one_node_tells_nobody(integration: Environment) -> None:
+def test_single_node_keepalived_has_no_peers(integration: Environment) -> None:
     assert [entry["peers"] for entry in instances(integration, "integration-1")] == [["127.0.0.1"]]
 
 
-def test_keepalived_gives_the_sign_of_life_that_the_agents_look_for(production: Environment) -> None:
+def test_keepalived_touches_the_liveness_file(production: Environment) -> None:
     text = production.written("gateway", NODES[0])["/etc/keepalived/keepalived.conf"].content
     script = re.search(r"vrrp_script alive \{\s+script \"/usr/bin/touch (\S+)\"\s+interval (\d+)", text)
     assert script and script[1] == str(KEEPALIVED_ALIVE)
     assert 3 * int(script[2]) < KEEPALIVED_TIMEOUT_SECONDS
-    # A script that nobody tracks is never run.
+    # keepalived runs only tracked scripts.
     assert len(re.findall(r"track_script \{[^}]*\balive\b", text)) == 1
 
 
@@ -529,7 +529,7 @@ def test_every_node_has_all_gateway_addresses_on_lo(production: Environment) -> 
 
 
 @pytest.mark.parametrize(("cpus", "memory"), [(1, 1920), (2, 3840), (32, 61440)])
-def test_php_fpm_follows_the_size(cpus: int, memory: int, sized: Callable[[int, int], Environment]) -> None:
+def test_php_fpm_scales_with_node_size(cpus: int, memory: int, sized: Callable[[int, int], Environment]) -> None:
     environment = sized(cpus, memory)
     node = environment.nodes[0]
     files = environment.written("php_fpm", node)
@@ -571,10 +571,10 @@ def test_another_application_leaves_nothing_of_the_demo_behind(production: Envir
     own = {"trivet_application": BLOG, "trivet_domains": ["blog.example", "www.blog.example"]}
     roles = ["base", "agent", "files", "php_fpm", "nginx", "haproxy"]
     written = {dest: file for role in roles for dest, file in production.written(role, **own).items()}
-    told = {
+    leftovers = {
         dest: line for dest, file in written.items() for line in file.lines if re.search(r"\bstore\b|/srv/store", line)
     }
-    assert told == {}
+    assert leftovers == {}
     assert written["/etc/sysusers.d/trivet.conf"].lines[-1].startswith("u writer 991:992 ")
     pool = written["/etc/php/8.2/fpm/php-fpm.conf"]
     assert "[blog]" in pool.lines and pool.settings["user"] == "writer"
@@ -610,15 +610,13 @@ def test_another_application_leaves_nothing_of_the_demo_behind(production: Envir
         ({"secrets": ["blog_key"]}, "listed in trivet_application.secrets: blog_key"),
     ],
 )
-def test_an_application_that_does_not_fit_is_refused(
-    changes: dict[str, Any], words: str, production: Environment
-) -> None:
+def test_rejects_an_invalid_application(changes: dict[str, Any], words: str, production: Environment) -> None:
     application = {name: value for name, value in {**BLOG, **changes}.items() if value is not None}
     problems = production.value("base", NODES[0], "__base_problems", trivet_application=application)
     assert any(words in problem for problem in problems), problems
 
 
-def test_the_description_of_the_demo_and_that_of_the_test_are_whole(production: Environment) -> None:
+def test_demo_and_test_applications_are_valid(production: Environment) -> None:
     for own in ({}, {"trivet_application": BLOG}):
         problems = production.value("base", NODES[0], "__base_problems", **own)
         assert not any("trivet_application" in problem for problem in problems), problems
@@ -636,7 +634,7 @@ def test_nginx_executes_the_two_entry_points_and_no_other_file(production: Envir
 
 
 @pytest.mark.parametrize("node", NODES)
-def test_nginx_listens_on_the_node_and_believes_the_proxies_only(node: str, production: Environment) -> None:
+def test_nginx_listens_on_the_node_and_trusts_only_the_proxies(node: str, production: Environment) -> None:
     lines = production.written("nginx", node)["/etc/nginx/nginx.conf"].lines
     listening = [line.split()[1].rstrip(";") for line in lines if line.startswith("listen ")]
     assert listening == [f"{ADDRESSES[node]}:8080", "127.0.0.1:8080"]
@@ -659,11 +657,11 @@ def search(environment: Environment, node: str | None = None, **overrides: Any) 
     [("opensearch", "cluster.initial_cluster_manager_nodes"), ("elasticsearch", "cluster.initial_master_nodes")],
 )
 @pytest.mark.parametrize("node", NODES)
-def test_search_names_its_first_members_only_while_it_is_formed(
+def test_search_lists_initial_nodes_only_during_bootstrap(
     engine: str, setting: str, node: str, production: Environment
 ) -> None:
     settings = search(production, node, search_engine=engine)
-    # The list comes from a file in memory that only the first formation writes; empty is no setting at all.
+    # The list comes from a file in /run that only the bootstrap writes; empty means unset.
     assert settings[setting] == "${TRIVET_INITIAL_NODES:}"
     unit = production.written("search", node, search_engine=engine)
     formation = f"/etc/systemd/system/{engine}.service.d/trivet.conf"
@@ -675,9 +673,7 @@ def test_search_names_its_first_members_only_while_it_is_formed(
 
 
 @pytest.mark.parametrize(("engine", "variable"), [("opensearch", "OPENSEARCH_TMPDIR"), ("elasticsearch", "ES_TMPDIR")])
-def test_search_unpacks_its_native_code_where_programs_may_run(
-    engine: str, variable: str, production: Environment
-) -> None:
+def test_search_uses_an_executable_temporary_directory(engine: str, variable: str, production: Environment) -> None:
     unit = production.written("search", search_engine=engine)[f"/etc/systemd/system/{engine}.service.d/trivet.conf"]
     assert f"Environment={variable}=/var/cache/{engine}" in unit.lines and f"CacheDirectory={engine}" in unit.lines
 
@@ -744,12 +740,12 @@ def test_the_agents_share_a_secret_that_only_root_can_read(node: str, production
     assert Settings.from_mapping(settings) == Settings(SECRETS["agent_channel_secret"], 5.0, 60.0, Alerts())
 
 
-def test_the_healer_is_watched_and_limited(production: Environment) -> None:
+def test_healer_has_a_watchdog_and_a_memory_limit(production: Environment) -> None:
     unit = production.written("agent")["/etc/systemd/system/trivet-heal.service"].settings
     assert unit["ExecStart"] == "/usr/local/bin/trivet-agent heal"
     assert (unit["Type"], unit["WatchdogSec"], unit["MemoryMax"]) == ("notify", "60", "128M")
     assert unit["Restart"] == "always"
-    # It must see the mount of the shared files come and go: no file system of its own.
+    # It must see the shared volume being mounted and unmounted, so it has no private mount namespace.
     assert not {
         name for name in unit if name.startswith(("ProtectSystem", "PrivateTmp", "ProtectHome", "ReadWritePaths"))
     }
@@ -762,8 +758,8 @@ def test_only_service_nodes_heal(production: Environment, integration: Environme
     assert not production.value("agent", NODES[0], "__agent_heals", agent_heal=False)
 
 
-def test_a_node_says_whether_its_healer_should_run(production: Environment, scaled_out: Environment) -> None:
-    """The verdict goes by it: where healing is switched off, or there is no healer, none is missed."""
+def test_node_config_records_whether_healing_is_enabled(production: Environment, scaled_out: Environment) -> None:
+    """The health status must not report a missing healer where healing is disabled or unavailable."""
     for environment, node, heals, settings in (
         (production, NODES[0], True, {}),
         (production, NODES[0], False, {"agent_heal": False}),
@@ -845,7 +841,7 @@ def test_an_environment_without_web_nodes_names_none(production: Environment) ->
     assert "web" not in production.value("files", NODES[0], "__files_options['auth.allow']")
 
 
-def test_one_that_leaves_is_let_in_no_more(scaled_out: Environment) -> None:
+def test_leaving_web_node_loses_access(scaled_out: Environment) -> None:
     gone, others = (
         WEB_ADDRESSES["production-leaving"],
         set(WEB_ADDRESSES.values()) - {WEB_ADDRESSES["production-leaving"]},
@@ -901,14 +897,14 @@ def test_php_has_the_memory_of_a_web_node_to_itself(scaled_out: Environment) -> 
 
 
 @pytest.mark.parametrize("role", WEB_ROLES)
-def test_a_web_node_gets_whole_files_without_secrets_for_everybody(role: str, scaled_out: Environment) -> None:
+def test_web_node_files_are_fully_rendered_and_leak_no_secrets(role: str, scaled_out: Environment) -> None:
     files = scaled_out.written(role, "production-serving").values()
     assert [file.dest for file in files if "{{" in file.content or "{%" in file.content] == []
     readable = [file for file in files if int(file.mode, 8) & 0o007]
     assert [file.dest for file in readable for value in SECRETS.values() if value in file.content] == []
 
 
-# Every fact once
+# Each setting is defined once
 
 MOVED: dict[str, Any] = {
     "base_debian_release": "trixie",
@@ -962,12 +958,12 @@ GONE = (
 )
 
 
-def test_every_setting_is_moved() -> None:
+def test_every_setting_is_overridden() -> None:
     assert MOVED.keys() == SETTINGS.keys() - {"trivet_gateway_mode"}, "the other mode has test_balancer.py"
 
 
 @pytest.mark.parametrize("role", ROLES)
-def test_nothing_of_a_setting_that_was_moved_is_left_in_a_file(role: str, production: Environment) -> None:
+def test_overridden_settings_leave_no_default_in_files(role: str, production: Environment) -> None:
     files = production.written(role, search_package_files=[], **MOVED)
     left = [
         (file.dest, word, line)
@@ -979,7 +975,7 @@ def test_nothing_of_a_setting_that_was_moved_is_left_in_a_file(role: str, produc
     assert left == []
 
 
-def test_the_agent_is_told_the_settings(on_trixie: Environment) -> None:
+def test_agent_receives_the_settings(on_trixie: Environment) -> None:
     text = on_trixie.written("agent", **MOVED)["/etc/trivet/node.json"].content
     assert NodeConfig.from_mapping(json.loads(text)).terms == terms_of(MOVED)
 
@@ -988,24 +984,24 @@ def test_the_agent_is_told_the_settings(on_trixie: Environment) -> None:
 
 
 def switches() -> list[tuple[str, str]]:
-    """Every option of a node's role that is true or false."""
-    found = []
+    """Return every boolean option of the node roles."""
+    options = []
     for path in (ROOT / "roles" / role / "meta" / "argument_specs.yml" for role in ROLES):
         for entry in yaml.safe_load(path.read_text(encoding="utf-8"))["argument_specs"].values():
-            found += [(path.parts[-3], name) for name, option in entry["options"].items() if option["type"] == "bool"]
-    return sorted(set(found))
+            options += [(path.parts[-3], name) for name, option in entry["options"].items() if option["type"] == "bool"]
+    return sorted(set(options))
 
 
 @pytest.mark.parametrize(("role", "name"), switches())
-def test_a_word_of_an_ini_inventory_means_what_a_boolean_means(role: str, name: str, production: Environment) -> None:
-    """There `false` is text, which is true to whoever does not look at it."""
+def test_ini_strings_are_treated_as_booleans(role: str, name: str, production: Environment) -> None:
+    """In INI, `false` is a string, which is truthy unless it is converted."""
     around = {"base_mail_relay_host": "mail.example"}
 
-    def said(value: object) -> dict[str, str]:
+    def render_with(value: object) -> dict[str, str]:
         return {dest: file.content for dest, file in production.written(role, **{**around, name: value}).items()}
 
-    assert said("false") == said(False)
-    assert said("true") == said(True)
+    assert render_with("false") == render_with(False)
+    assert render_with("true") == render_with(True)
 
 
 # The shop's own domains
@@ -1024,7 +1020,7 @@ def test_a_machine_finds_its_shop_without_dns(scaled_out: Environment) -> None:
     assert shop_lines(scaled_out, "production-serving", **names) == [f"{gateway} shop.example www.shop.example"]
 
 
-def test_a_name_that_the_inventory_leads_elsewhere_stays_there(production: Environment) -> None:
+def test_extra_hosts_override_the_shop_domain(production: Environment) -> None:
     given = {"trivet_domains": ["shop.example"], "base_hosts_extra": ["198.51.100.7 shop.example"]}
     assert shop_lines(production, NODES[0], **given) == ["198.51.100.7 shop.example"]
 
@@ -1039,12 +1035,12 @@ RELAY = {
 MAIL_FILES = {"/etc/msmtprc", "/etc/postfix/main.cf", "/etc/postfix/master.cf", "/etc/postfix/trivet-relay"}
 
 
-def test_no_relay_no_mail(production: Environment) -> None:
+def test_mail_is_not_configured_without_a_relay(production: Environment) -> None:
     assert not MAIL_FILES & production.written("base").keys()
     assert production.value("base", NODES[0], "__base_mail_packages") == []
 
 
-def test_messages_wait_on_the_node_and_go_to_the_relay_by_tls(production: Environment) -> None:
+def test_mail_is_queued_locally_and_relayed_with_tls(production: Environment) -> None:
     written = production.written("base", **RELAY)
     assert written.keys() >= MAIL_FILES
     settings = written["/etc/postfix/main.cf"].content
@@ -1060,7 +1056,7 @@ def test_messages_wait_on_the_node_and_go_to_the_relay_by_tls(production: Enviro
 
 
 @pytest.mark.parametrize("host", ["localhost", "127.0.0.1", "::1"])
-def test_a_relay_on_the_node_itself_gets_messages_at_once(host: str, production: Environment) -> None:
+def test_local_relay_needs_no_queue(host: str, production: Environment) -> None:
     written = production.written("base", base_mail_relay_host=host, base_mail_relay_tls=False)
     assert MAIL_FILES & written.keys() == {"/etc/msmtprc"}
     assert f"\nhost {host}\nport 587\n" in written["/etc/msmtprc"].content
@@ -1081,7 +1077,7 @@ def test_commits_are_synced_unless_an_inventory_chose_otherwise(
     assert (settings["innodb_flush_log_at_trx_commit"], settings["sync_binlog"]) == synced
 
 
-def test_the_agents_of_a_lab_know_what_it_is_called(production: Environment) -> None:
+def test_lab_agents_use_the_lab_name(production: Environment) -> None:
     for given, label in (({}, "production"), ({"trivet_lab": "demo"}, "demo")):
         written = production.written("agent", **given)["/etc/trivet/node.json"]
         assert NodeConfig.from_mapping(json.loads(written.content)).label == label

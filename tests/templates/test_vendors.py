@@ -18,9 +18,9 @@ GOOD = {
 
 
 def test_a_key_turns_its_vendor_on(production: Environment) -> None:
-    said = "[__php_fpm_vendors_wanted, __php_fpm_vendor_complaints]"
-    assert production.value("php_fpm", production.nodes[0], said) == [[], []]
-    assert production.value("php_fpm", production.nodes[0], said, **GOOD) == [["newrelic", "blackfire"], []]
+    expression = "[__php_fpm_vendors_wanted, __php_fpm_vendor_complaints]"
+    assert production.value("php_fpm", production.nodes[0], expression) == [[], []]
+    assert production.value("php_fpm", production.nodes[0], expression, **GOOD) == [["newrelic", "blackfire"], []]
 
 
 def test_a_lab_does_not_report_as_its_environment(production: Environment) -> None:
@@ -41,7 +41,7 @@ def test_a_lab_does_not_report_as_its_environment(production: Environment) -> No
         ("php_fpm_blackfire_signing_key", "/etc/blackfire.asc"),
     ],
 )
-def test_bad_input_is_refused_by_its_name_alone(production: Environment, name: str, value: str) -> None:
+def test_error_names_the_variable_but_not_its_value(production: Environment, name: str, value: str) -> None:
     (complaint,) = production.value(
         "php_fpm", production.nodes[0], "__php_fpm_vendor_complaints", **GOOD | {name: value}
     )

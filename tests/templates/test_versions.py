@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The list of the services' versions says what each release of Debian installs."""
+"""The listed service versions match what each Debian release installs."""
 
 from __future__ import annotations
 
@@ -22,6 +22,6 @@ def test_the_packages_have_the_listed_versions(root: str, release: Release, requ
         "nginx": release.nginx,
     }
     known = f"--admindir={request.getfixturevalue(root).root}/var/lib/dpkg"
-    said = run(["dpkg-query", known, "--show", "--showformat=${Package} ${source:Upstream-Version}\n", *listed])
-    found = dict(line.split() for line in said.splitlines())
-    assert {name: ".".join(version.split(".")[:2]) for name, version in found.items()} == listed
+    output = run(["dpkg-query", known, "--show", "--showformat=${Package} ${source:Upstream-Version}\n", *listed])
+    installed = dict(line.split() for line in output.splitlines())
+    assert {name: ".".join(version.split(".")[:2]) for name, version in installed.items()} == listed
