@@ -22,13 +22,13 @@ def lab() -> LabState:
 
 @pytest.fixture(scope="session")
 def release(lab: LabState) -> Release:
-    """The Debian of the nodes."""
+    """The nodes' Debian release."""
     return RELEASES[lab.release]
 
 
 @pytest.fixture(scope="module")
 def shop(release: Release, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A copy of the shop's project, which asks for the PHP that the nodes have."""
+    """A copy of the demo project that requires the nodes' PHP version."""
     return copy_demo_shop(release.name, tmp_path_factory.mktemp("project") / "shop")
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Deploys to a lab under load, and what they must leave."""
+"""Helpers to deploy to a lab under load and check the result."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from trivet.operations.deploy import DEPLOY_TIMEOUT_SECONDS, build_and_plan
 from trivet.paths import state_directory
 
 RATE = float(os.environ.get("TRIVET_SCENARIO_RATE", "15"))
-"""Visits a second. Changes run on what the load leaves: 35 leave next to nothing of two slow cores."""
+"""Visits per second. At 35, two slow cores have almost no time left for the change itself."""
 
 
 def edit(path: Path, before: str, after: str) -> None:
@@ -28,8 +28,11 @@ def edit(path: Path, before: str, after: str) -> None:
 
 
 def deploy(environment: Environment, shop: Path, listener: Callable[[Any], None] = print) -> DeployReport:
-    with Deploys(environment, listener) as deploys, build_and_plan(environment, deploys, Source(shop), print) as made:
-        return deploys.apply(made.plan, made.composed, made.release)
+    with (
+        Deploys(environment, listener) as deploys,
+        build_and_plan(environment, deploys, Source(shop), print) as prepared,
+    ):
+        return deploys.apply(prepared.plan, prepared.composed, prepared.release)
 
 
 def serving(nodes: list[Host]) -> set[str]:
@@ -37,13 +40,13 @@ def serving(nodes: list[Host]) -> set[str]:
 
 
 def answered(nodes: list[Host]) -> set[str]:
-    """The releases that the nodes' pages say they are made of."""
+    """Return the release markers in the nodes' pages."""
     page = "curl -sf -H 'Host: shop.example' http://127.0.0.1:8080/ | grep -o 'release: [0-9a-f]*' | sort -u"
     return {node.check_output(page) for node in nodes}
 
 
 def leaves_nothing(nodes: list[Host]) -> None:
-    """No candidate, no hook, no flag, no lease, no pause of the crons, nothing half-mounted."""
+    """Assert that no candidate, hook, flag, cron pause or extra instance is left."""
     for node in nodes:
         assert json.loads(node.check_output("trivet-agent flags list"))["flags"] == []
         assert json.loads(node.check_output("trivet-agent cron list"))["paused"] is None

@@ -1,4 +1,4 @@
 ---
-# What users run, and nothing else.
-- name: Bring every node to what the inventory says
+# Runs exactly what users run.
+- name: Converge every node
   ansible.builtin.import_playbook: ../../playbooks/site.yml

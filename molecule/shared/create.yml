@@ -1,5 +1,5 @@
 ---
-- name: Bring the scenario's lab up
+- name: Create the scenario's lab
   hosts: localhost
   connection: local
   gather_facts: false
@@ -9,21 +9,21 @@
     scenario_inventory: "{{ lookup('ansible.builtin.env', 'MOLECULE_SCENARIO_DIRECTORY') }}/inventory"
     lab_inventory: "{{ lookup('ansible.builtin.env', 'TRIVET_LABS') | default('/var/lib/trivet/labs', true) }}/{{ scenario_lab }}/inventory"
   tasks:
-    - name: Bring the lab up
+    - name: Start the lab
       ansible.builtin.command:
         argv: >-
           {{ ['trivet', 'lab', 'up', scenario_lab, '--like', lookup('ansible.builtin.env', 'TRIVET_SCENARIO_LIKE'), '--json']
              + (['--release', scenario_release] if scenario_release else []) }}
       changed_when: true
 
-    # `trivet status LAB` judges by the lab's own inventory, and generates the secrets of what that turns on.
-    - name: Make room for settings of single hosts
+    # `trivet status LAB` reads the lab's own inventory, so that needs the scenario's settings and their secrets.
+    - name: Create the host_vars directory
       ansible.builtin.file:
         path: "{{ lab_inventory }}/host_vars"
         state: directory
         mode: "0755"
 
-    - name: Give the lab the settings of the scenario
+    - name: Copy the scenario's settings to the lab
       ansible.builtin.copy:
         src: "{{ item }}"
         dest: "{{ lab_inventory }}/{{ item | relpath(scenario_inventory) }}"
@@ -32,7 +32,7 @@
         {{ query('ansible.builtin.fileglob', scenario_inventory ~ '/group_vars/all/*.yml', scenario_inventory ~ '/host_vars/*.yml')
            | reject('ansible.builtin.link') }}
 
-    - name: Generate the secrets of what the scenario turns on
+    - name: Generate the secrets that the scenario needs
       ansible.builtin.command:
         argv:
           - python
@@ -45,7 +45,7 @@
           - "{{ scenario_lab }}"
       changed_when: true
 
-    # `trivet lab up` has that of the default engine.
+    # `trivet lab up` builds only the default engine's package.
     - name: Build the package of the scenario's search engine
       ansible.builtin.command:
         argv:

@@ -1,10 +1,10 @@
 ---
-- name: Take the scenario's lab down
+- name: Destroy the scenario's lab
   hosts: localhost
   connection: local
   gather_facts: false
   tasks:
-    - name: Take the lab down
+    - name: Remove the lab
       ansible.builtin.command:
         cmd: "trivet lab down {{ lookup('ansible.builtin.env', 'TRIVET_SCENARIO_LAB') }}"
       changed_when: true

@@ -1,17 +1,17 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# A converge that fails half-way: the configuration of HAProxy and keepalived is written, no daemon takes it, and the play ends.
-# For tests/test_reload.py, which has the units refuse their reload, and has changed the files on the nodes before.
+# A converge that fails half-way: it writes the HAProxy and keepalived configuration, but neither daemon reloads.
+# Used by tests/test_reload.py, which first edits the files and makes the reloads fail.
 
 - name: Write the configuration of HAProxy and keepalived, and fail
   hosts: trivet_nodes
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Look at what the node has
+    - name: Gather node facts
       trivet.commerce.node_facts:
 
-    - name: Go on to the second where the first cannot be reloaded
+    - name: Continue with keepalived after the HAProxy reload fails
       block:
         - name: Write the configuration of HAProxy
           ansible.builtin.include_role:

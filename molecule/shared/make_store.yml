@@ -1,10 +1,10 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Have a store of backups beside the lab
+- name: Create a backup repository for the lab
   hosts: trivet_nodes
   gather_facts: false
   tasks:
-    - name: Install a server of restic's own protocol
+    - name: Install rclone as a restic REST server
       ansible.builtin.apt:
         name: rclone
         install_recommends: false
@@ -14,7 +14,7 @@
       vars:
         ansible_connection: local
 
-    - name: Have it serve an empty folder
+    - name: Serve an empty directory
       ansible.builtin.shell:
         cmd: |
           set -eu

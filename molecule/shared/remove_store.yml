@@ -1,11 +1,11 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Remove the store of backups beside the lab
+- name: Remove the lab's backup repository
   hosts: localhost
   connection: local
   gather_facts: false
   tasks:
-    - name: End its server, and remove what it has
+    - name: Stop the server and delete its data
       ansible.builtin.shell:
         cmd: |
           test -d {{ store }} || exit 0

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Real builds in containers of this machine: `pytest tests/builds`, as root on Debian. Some seconds each."""
+"""Real builds in local containers, a few seconds each. Run `pytest tests/builds` as root on Debian."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.unit.build.applications import read
 from trivet.release.build import BuildSettings, Release, Store, build, tree_of_directory
 
 NAMESPACE = "trivet-repository"
-# Of RFC 2544, for tests: no machine has them.
+# From the test range of RFC 2544.
 HOST_ADDRESS, REPOSITORY_ADDRESS = "198.18.77.1", "198.18.77.2"
 PORT = 8080
 ANSWERS_401_WITHOUT_THE_KEY = f"""
@@ -33,24 +33,23 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.send_response(200)
             self.end_headers()
             self.wfile.write(b'{{"packages": []}}')
-# HTTPServer would ask for the name of its address, which nobody answers here.
+# HTTPServer would do a reverse DNS lookup, which gets no response in this namespace.
 socketserver.TCPServer(("{REPOSITORY_ADDRESS}", {PORT}), Handler).serve_forever()
 """
 
 
 @dataclass
 class Site:
-    """Where a test builds.
+    """A test's build setup.
 
     Attributes:
-        store: Its own.
-        settings: Without network, which few builds here need.
-        told: The lines of all builds.
+        settings: Network access is off, because few builds need it.
+        output: The log lines of all builds.
     """
 
     store: Store
     settings: BuildSettings
-    told: list[str] = field(default_factory=list)
+    output: list[str] = field(default_factory=list)
 
     def build(self, directory: Path, settings: BuildSettings | None = None) -> Release:
         """Build the only application of a project."""
@@ -59,32 +58,32 @@ class Site:
             read(directory),
             store=self.store,
             settings=settings or self.settings,
-            output=self.told.append,
+            output=self.output.append,
         )
 
 
 @pytest.fixture
 def site(tmp_path: Path) -> Site:
-    """A store and a cache of its own."""
+    """A build setup with its own release store and cache."""
     settings = BuildSettings(project=tmp_path.name, network=False, cache=tmp_path / "cache")
     return Site(Store(tmp_path / "store"), settings)
 
 
 @pytest.fixture
 def builders(tmp_path: Path) -> Iterator[Callable[[], list[str]]]:
-    """Names of the builders of this test that there are; none may be left at its end."""
+    """Yield a function that lists this test's builders, and assert that none is left afterwards."""
     command = ["incus", "list", f"user.trivet.build={tmp_path.name}/shop", "--format", "csv", "--columns", "n"]
 
-    def there() -> list[str]:
+    def list_builders() -> list[str]:
         return subprocess.run(command, check=True, capture_output=True, text=True).stdout.split()
 
-    yield there
-    assert there() == []
+    yield list_builders
+    assert list_builders() == []
 
 
 @pytest.fixture(scope="session")
 def repository() -> Iterator[str]:
-    """Address of a repository of packages that wants name:right-key, in a network namespace of its own."""
+    """Yield the URL of a Composer repository that requires name:right-key, in its own network namespace."""
     commands = [
         f"ip netns add {NAMESPACE}",
         f"ip link add tr-host type veth peer name tr-there netns {NAMESPACE}",

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a build makes of a project, what it tells, and what it leaves: nothing but the release."""
+"""The result, log and cleanup of real builds."""
 
 from __future__ import annotations
 
@@ -84,7 +84,7 @@ def test_a_hook_runs_as_a_plain_user_in_app(tmp_path: Path, site: Site) -> None:
     assert not content(release, "app/home").startswith("/app")
     environment = dict(row.partition("=")[::2] for row in content(release, "app/environment").splitlines())
     assert environment["PLATFORM_TREE_ID"] == environment["MAGENTO_CLOUD_TREE_ID"] == release.tree
-    # An id map of its own, and nothing that runs beside the build.
+    # The builder has its own ID map and runs no other processes.
     inside, outside, _count = content(release, "app/id-map").split()
     assert inside == "0" and int(outside) >= 1_000_000
     assert set(content(release, "app/processes").split()) == {"tini", "sleep", "sh", "ps"}
@@ -95,11 +95,11 @@ def test_a_hook_runs_as_a_plain_user_in_app(tmp_path: Path, site: Site) -> None:
     assert (site.settings.cache / site.settings.project / "shop" / "kept").exists()
 
 
-def test_the_log_has_the_platforms_words_in_their_order(tmp_path: Path, site: Site) -> None:
+def test_log_matches_magento_cloud(tmp_path: Path, site: Site) -> None:
     release = site.build(write_project(tmp_path / "project", more=HOOK))
-    # Incus carries the two outputs of a program apart from each other.
-    site.told[3:5] = sorted(site.told[3:5], reverse=True)
-    assert site.told == [
+    # Incus transports stdout and stderr separately, so their order varies.
+    site.output[3:5] = sorted(site.output[3:5], reverse=True)
+    assert site.output == [
         f"Building application 'shop' (runtime type: php:8.2, tree: {release.tree[:7]})",
         "  Generating runtime configuration.",
         "  Executing build hook...",
@@ -111,17 +111,17 @@ def test_the_log_has_the_platforms_words_in_their_order(tmp_path: Path, site: Si
         "  Compressing application.",
         "  Beaming package to its final destination.",
     ]
-    assert sorted(release.log.read_text().splitlines()) == sorted(site.told)
+    assert sorted(release.log.read_text().splitlines()) == sorted(site.output)
 
 
 def test_a_tree_that_was_built_is_not_built_again(tmp_path: Path, site: Site) -> None:
     project = write_project(tmp_path / "project", more="hooks: {build: 'date +%N >made'}\n")
     first = site.build(project)
-    site.told.clear()
+    site.output.clear()
     assert site.build(project) == first
-    assert site.told[1:] == ["  Reusing existing build for this tree ID"]
+    assert site.output[1:] == ["  Reusing existing build for this tree ID"]
     again = site.build(project, replace(site.settings, rebuild=True))
-    # A node that has the first would not take another one of the same name.
+    # A node that has the first release would not accept a different one with the same name.
     assert again.name != first.name and again.sha256 != first.sha256
     assert site.build(project) == again
     assert site.build(project, replace(site.settings, variables={"A": "1"})).name != first.name
@@ -135,7 +135,7 @@ def test_equal_builds_give_equal_archives(tmp_path: Path, site: Site) -> None:
     assert (again.name, again.sha256) == (first.name, first.sha256)
 
 
-def test_the_flavor_composer_installs_and_the_list_of_parts_tells(tmp_path: Path, site: Site) -> None:
+def test_composer_flavor_installs_packages_and_lists_them_in_the_sbom(tmp_path: Path, site: Site) -> None:
     project = write_project(
         tmp_path / "project",
         COMPOSER_PROJECT,
@@ -146,14 +146,14 @@ def test_the_flavor_composer_installs_and_the_list_of_parts_tells(tmp_path: Path
     )
     release = site.build(project)
     assert "app/vendor/autoload.php" in members(release)
-    assert "  Found a `composer.json`, installing dependencies." in site.told
-    assert any(line.startswith("    composer/composer 2.") for line in site.told)
+    assert "  Found a `composer.json`, installing dependencies." in site.output
+    assert any(line.startswith("    composer/composer 2.") for line in site.output)
     parts = [item["purl"] for item in json.loads(release.parts.read_text())["components"]]
     assert "pkg:composer/acme/inner@1.2.3" in parts and any("/php8.2-cli@" in purl for purl in parts)
 
 
 @pytest.mark.parametrize(
-    ("hook", "said"),
+    ("hook", "message"),
     [
         ("echo before; exit 3", "The build hook failed with status code 3. Aborted build."),
         ("cp /usr/bin/id tool; chmod u+s tool", "/app/tool has the setuid or setgid bit"),
@@ -164,34 +164,34 @@ def test_the_flavor_composer_installs_and_the_list_of_parts_tells(tmp_path: Path
         ("printf %s \"$KEY\" >config.php", "/app/config.php contains the value of a secret"),
     ],
 )  # fmt: skip
-def test_a_broken_build_is_told_and_changes_nothing(tmp_path: Path, site: Site, hook: str, said: str) -> None:
+def test_failed_build_is_reported_and_changes_nothing(tmp_path: Path, site: Site, hook: str, message: str) -> None:
     project = write_project(tmp_path / "project", more=f"hooks:\n  build: |\n    {hook}\n")
     with pytest.raises(BuildError) as error:
         site.build(project, replace(site.settings, secrets={"KEY": "very-secret-key"}))
-    assert said in error.value.message
-    assert site.told[-1] == f"E: Error building project: {error.value.message}"
+    assert message in error.value.message
+    assert site.output[-1] == f"E: Error building project: {error.value.message}"
     assert site.store.list() == () and {path.name for path in site.store.directory.iterdir()} == {".lock", "failed"}
     (kept,) = (site.store.directory / "failed").iterdir()
-    assert kept.read_text().splitlines() == site.told and str(kept) in (error.value.next_command or "")
+    assert kept.read_text().splitlines() == site.output and str(kept) in (error.value.next_command or "")
 
 
-def test_a_secret_is_there_and_told_nowhere(tmp_path: Path, site: Site) -> None:
+def test_secret_is_available_but_never_logged(tmp_path: Path, site: Site) -> None:
     hook = 'hooks:\n  build: |\n    test "${#KEY}" = 15 && echo "it is $KEY" && echo "$KEY" >&2\n'
     release = site.build(
         write_project(tmp_path / "project", more=hook), replace(site.settings, secrets={"KEY": "very-secret-key"})
     )
-    assert {"    it is ***", "    W: ***"} <= set(site.told)
+    assert {"    it is ***", "    W: ***"} <= set(site.output)
     files = [path.read_bytes() for path in release.directory.iterdir()]
     assert files and not any(b"very-secret-key" in content for content in files)
 
 
-def test_a_hook_that_does_not_end_is_ended(tmp_path: Path, site: Site) -> None:
+def test_hook_times_out(tmp_path: Path, site: Site) -> None:
     project = write_project(tmp_path / "project", more="hooks: {build: 'echo begun; sleep 1000'}\n")
     with pytest.raises(BuildError, match="timed out after 2 s"):
         site.build(project, replace(site.settings, hook_seconds=2))
 
 
-def test_a_builder_reaches_nothing_of_this_machine_but_names(tmp_path: Path, site: Site, repository: str) -> None:
+def test_builder_can_use_only_dns_on_the_host(tmp_path: Path, site: Site, repository: str) -> None:
     hook = (
         "hooks:\n  build: |\n"
         "    getent hosts localhost; curl -sS -o /dev/null --max-time 5 http://10.86.0.1:22; echo host=$?\n"
@@ -199,24 +199,24 @@ def test_a_builder_reaches_nothing_of_this_machine_but_names(tmp_path: Path, sit
         "    ip route get 10.86.1.11 >/dev/null; curl -sS --max-time 5 http://10.86.1.11; echo grid=$?\n"
     )
     site.build(write_project(tmp_path / "project", more=hook), replace(site.settings, network=True))
-    told = {line.strip() for line in site.told}
-    assert "host=7" in told and "grid=7" in told and "repository=0" in told
+    lines = {line.strip() for line in site.output}
+    assert "host=7" in lines and "grid=7" in lines and "repository=0" in lines
 
 
-def test_without_network_there_is_none(tmp_path: Path, site: Site) -> None:
+def test_network_can_be_disabled(tmp_path: Path, site: Site) -> None:
     release = site.build(write_project(tmp_path / "project", more="hooks: {build: 'ls /sys/class/net >devices'}\n"))
     assert content(release, "app/devices").split() == ["lo"]
 
 
 @pytest.mark.parametrize(
-    ("auth", "said"),
+    ("auth", "message"),
     [
         ("", "requires credentials (401), but neither auth.json nor COMPOSER_AUTH has any for 198.18.77.2:8080"),
         ("wrong-key", "rejected the credentials for 198.18.77.2:8080 from COMPOSER_AUTH (401)"),
     ],
 )
-def test_a_repository_that_refuses_is_named_before_the_build(
-    tmp_path: Path, site: Site, repository: str, auth: str, said: str
+def test_reports_a_repository_that_denies_access_before_building(
+    tmp_path: Path, site: Site, repository: str, auth: str, message: str
 ) -> None:
     entries = [{"type": "composer", "url": repository}, {"packagist.org": False}]
     project = write_project(
@@ -226,11 +226,11 @@ def test_a_repository_that_refuses_is_named_before_the_build(
     secrets = {"COMPOSER_AUTH": json.dumps(given)} if auth else {}
     with pytest.raises(BuildError) as error:
         site.build(project, replace(site.settings, network=True, secrets=secrets))
-    assert f"the repository {repository} {said}" in error.value.message
-    assert not any("installing dependencies" in line for line in site.told)
+    assert f"the repository {repository} {message}" in error.value.message
+    assert not any("installing dependencies" in line for line in site.output)
 
 
-def test_a_repository_that_takes_the_key_is_used(tmp_path: Path, site: Site, repository: str) -> None:
+def test_uses_a_repository_that_accepts_the_credentials(tmp_path: Path, site: Site, repository: str) -> None:
     entries = [{"type": "composer", "url": repository}, {"packagist.org": False}]
     manifest = {"repositories": entries, "config": {"secure-http": False}}
     project = write_project(tmp_path / "project", COMPOSER_PROJECT, **{"composer.json": json.dumps(manifest)})
@@ -239,7 +239,7 @@ def test_a_repository_that_takes_the_key_is_used(tmp_path: Path, site: Site, rep
     assert "app/vendor/autoload.php" in members(release)
 
 
-def test_a_repository_that_is_not_reached_is_named(tmp_path: Path, site: Site, repository: str) -> None:
+def test_reports_an_unreachable_repository(tmp_path: Path, site: Site, repository: str) -> None:
     gone = repository.replace("8080", "8081")
     entries = [{"type": "composer", "url": gone}, {"packagist.org": False}]
     project = write_project(
@@ -249,19 +249,19 @@ def test_a_repository_that_is_not_reached_is_named(tmp_path: Path, site: Site, r
         site.build(project, replace(site.settings, network=True))
 
 
-def test_of_two_builds_of_a_tree_the_second_waits_and_takes_the_first(tmp_path: Path, site: Site) -> None:
+def test_concurrent_build_waits_and_reuses_the_first(tmp_path: Path, site: Site) -> None:
     project = write_project(tmp_path / "project", more="hooks: {build: 'sleep 3; date +%N >made'}\n")
     other = Site(site.store, site.settings)
-    made: list[Release] = []
-    threads = [threading.Thread(target=lambda s=one: made.append(s.build(project))) for one in (site, other)]
+    releases: list[Release] = []
+    threads = [threading.Thread(target=lambda s=one: releases.append(s.build(project))) for one in (site, other)]
     threads[0].start()
     time.sleep(1)
     threads[1].start()
     for thread in threads:
         thread.join(60)
-    assert len(made) == 2 and made[0].sha256 == made[1].sha256
-    assert other.told[0] == "Waiting for another build of application 'shop' to finish."
-    assert other.told[-1] == "  Reusing existing build for this tree ID"
+    assert len(releases) == 2 and releases[0].sha256 == releases[1].sha256
+    assert other.output[0] == "Waiting for another build of application 'shop' to finish."
+    assert other.output[-1] == "  Reusing existing build for this tree ID"
 
 
 PROGRAM = """
@@ -277,7 +277,7 @@ site.build(place / "project")
 
 
 @pytest.mark.parametrize("sent", [signal.SIGINT, signal.SIGKILL])
-def test_nothing_is_left_of_a_build_that_is_broken_off(
+def test_interrupted_build_leaves_nothing(
     tmp_path: Path, site: Site, builders: Callable[[], list[str]], sent: signal.Signals
 ) -> None:
     project = write_project(tmp_path / "project", more="hooks: {build: 'sleep 1000'}\n")
@@ -298,7 +298,7 @@ def test_nothing_is_left_of_a_build_that_is_broken_off(
     assert not list(site.store.directory.glob(".building-*"))
 
 
-def test_a_link_shows_the_build_no_file_of_this_machine(tmp_path: Path, site: Site) -> None:
+def test_symlink_exposes_no_host_file(tmp_path: Path, site: Site) -> None:
     (tmp_path / "secret.ini").write_text("[private]\nuser_agent = of-this-machine\n")
     hook = "hooks: {build: 'rm php.ini; php -i >seen; cat /etc/php/*/cli/conf.d/* >>seen'}\n"
     project = write_project(tmp_path / "project", more=hook)
@@ -306,16 +306,16 @@ def test_a_link_shows_the_build_no_file_of_this_machine(tmp_path: Path, site: Si
     assert "of-this-machine" not in content(site.build(project), "app/seen")
 
 
-def test_a_tool_that_is_not_to_be_had_is_named(tmp_path: Path, site: Site) -> None:
+def test_reports_a_tool_that_cannot_be_installed(tmp_path: Path, site: Site) -> None:
     text = COMPOSER_PROJECT.replace("^2.2", "^1.10")
     with pytest.raises(BuildError) as error:
         site.build(write_project(tmp_path / "project", text))
-    said = "dependencies.php: installing composer/composer:^1.10 failed with status code"
-    assert said in error.value.message and "the build setting `network` is off" in error.value.message
+    message = "dependencies.php: installing composer/composer:^1.10 failed with status code"
+    assert message in error.value.message and "the build setting `network` is off" in error.value.message
 
 
-def test_a_changed_template_goes_into_the_last_build(tmp_path: Path, site: Site) -> None:
-    """A changed style does not, where the build has made static content of it."""
+def test_changed_template_reuses_the_last_build(tmp_path: Path, site: Site) -> None:
+    """A changed stylesheet needs a new build, because static content was generated from it."""
     view = "app/code/Acme/Gift/view/frontend"
     files = {
         "composer.json": "{}",

@@ -30,7 +30,7 @@ PROGRAMS = {"bin/node": "echo v22.1.0", "lib/node_modules/npm/bin/npm-cli.js": '
 
 
 def archive() -> bytes:
-    """Has the layout of the official ones, with shell scripts for programs."""
+    """Create an archive with the official layout and shell scripts in place of the programs."""
     stream = io.BytesIO()
     with tarfile.open(fileobj=stream, mode="w:gz") as tar:
         for name, command in PROGRAMS.items():
@@ -52,7 +52,7 @@ def test_dependencies_and_hook_use_the_archive(tmp_path: Path, site: Site, monke
     with serving(packed) as mirror:
         settings = replace(site.settings, nodejs_mirror=mirror.url)
         tree = tree_of_directory(directory)
-        release = build(tree, application, store=site.store, settings=settings, output=site.told.append)
+        release = build(tree, application, store=site.store, settings=settings, output=site.output.append)
     assert content(release, "app/version") == "v22.1.0\n"
     assert "grunt-cli@1" in content(release, "app/npm-arguments")
     assert release.manifest["built_with"]["packages"]["nodejs"] == "22.1.0"

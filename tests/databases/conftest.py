@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""MariaDB servers of this machine for a test, each reached by its socket alone."""
+"""Local MariaDB servers for tests, reachable only through their sockets."""
 
 from __future__ import annotations
 
@@ -20,25 +20,25 @@ from trivet.node.specs.database import SOCKET
 
 @dataclass
 class Server:
-    """A server that runs."""
+    """A running server."""
 
     socket: Path
 
     def ask(self, statement: str) -> str:
-        """Rows of an answer."""
-        done = subprocess.run(client(str(self.socket)), input=statement, capture_output=True, text=True, check=False)
-        assert done.returncode == 0, done.stderr
-        return done.stdout
+        """Run SQL and return the rows."""
+        result = subprocess.run(client(str(self.socket)), input=statement, capture_output=True, text=True, check=False)
+        assert result.returncode == 0, result.stderr
+        return result.stdout
 
     def dumped(self, database: str, *options: str) -> str:
-        """A database as SQL."""
-        words = ["mariadb-dump", "--no-defaults", "--user=root", f"--socket={self.socket}", "--skip-comments"]
-        words += ["--single-transaction", "--skip-extended-insert", "--hex-blob", *options, database]
-        return subprocess.run(words, capture_output=True, text=True, check=True).stdout
+        """Return a dump of a database."""
+        argv = ["mariadb-dump", "--no-defaults", "--user=root", f"--socket={self.socket}", "--skip-comments"]
+        argv += ["--single-transaction", "--skip-extended-insert", "--hex-blob", *options, database]
+        return subprocess.run(argv, capture_output=True, text=True, check=True).stdout
 
 
 class Scratch(ScratchDatabase):
-    """A server of this machine in the place of one in a container."""
+    """A local server that stands in for a scratch container."""
 
     def __init__(self, server: Server) -> None:
         super().__init__(server.socket.parent.name, server.socket.parent, 32)
@@ -56,22 +56,22 @@ Begin = Callable[..., Server]
 
 @pytest.fixture
 def begin(tmp_path: Path) -> Iterator[Begin]:
-    """Starts a server with a name."""
+    """Yield a function that starts a named server."""
     with servers(tmp_path) as started:
         yield started
 
 
 @contextmanager
 def servers(tmp_path: Path) -> Iterator[Begin]:
-    """Starts servers in a folder, and stops them at the end."""
+    """Yield a function that starts servers in a directory, and stop them afterwards."""
     assert shutil.which("mariadbd"), "apt-get install mariadb-server (bin/test does it)"
     running = []
 
     def started(name: str, *options: str) -> Server:
         folder = tmp_path / name
         own = ["--no-defaults", "--user=root", f"--datadir={folder}/data"]
-        made = ["mariadb-install-db", *own, "--auth-root-authentication-method=normal", "--skip-test-db"]
-        subprocess.run(made, check=True, capture_output=True)
+        install = ["mariadb-install-db", *own, "--auth-root-authentication-method=normal", "--skip-test-db"]
+        subprocess.run(install, check=True, capture_output=True)
         place = [f"--socket={folder}/socket", f"--pid-file={folder}/pid", "--skip-networking"]
         small = ["--innodb-buffer-pool-size=32M", "--innodb-flush-log-at-trx-commit=0"]
         with (folder / "log").open("wb") as log:

@@ -61,7 +61,7 @@ class Shop:
         self.inside.load("database", [statements.encode()])
 
     def ask(self, statement: str) -> list[str]:
-        """The words of the result, with the application's account."""
+        """Run a query as the application and split the result at whitespace."""
         return self.inside.query("database", statement).split()
 
     def load(self, dump: bytes | str | IO[bytes], **options: bool) -> load.LoadResult:
@@ -74,5 +74,5 @@ class Shop:
         return self.server.dumped(database, "--routines", "--events")
 
     def state(self) -> str:
-        """All that a failed load must leave as it is."""
+        """Return everything that a failed load must leave unchanged."""
         return self.content() + self.server.ask("SHOW DATABASES LIKE '%next'; SELECT User, Db FROM mysql.db ORDER BY 2")

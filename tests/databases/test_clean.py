@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Cleaning reaches every kind of table that can have somebody's data."""
+"""Sanitizing covers every kind of table that can hold personal data."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ tables:
 """
 
 
-def test_nobodys_address_is_left_in_any_table(begin: Begin, tmp_path: Path) -> None:
+def test_no_address_is_left_in_any_table(begin: Begin, tmp_path: Path) -> None:
     server = begin("scratch")
     server.ask(PEOPLE)
     for table in TABLES:
@@ -51,11 +51,11 @@ def test_nobodys_address_is_left_in_any_table(begin: Begin, tmp_path: Path) -> N
     assert all(f"{table}.email" in refused.value.message for table in TABLES)
     sanitize(Scratch(server), "data", rules, print)
     check_addresses(Scratch(server), "data", rules)
-    # What goes to the target.
+    # This dump is what the target would receive.
     assert "ben.real" not in server.dumped("data")
 
 
-def test_every_kind_of_table_changes_places(begin: Begin) -> None:
+def test_swaps_every_kind_of_table(begin: Begin) -> None:
     server = begin("target")
     server.ask(PEOPLE)
     server.ask(
@@ -67,7 +67,7 @@ def test_every_kind_of_table_changes_places(begin: Begin) -> None:
     assert server.ask("SHOW TABLES FROM away").split() == ["old"]
 
 
-def test_a_broken_view_of_the_target_is_in_nobodys_way(begin: Begin) -> None:
+def test_broken_view_in_the_target_does_not_block_the_swap(begin: Begin) -> None:
     server = begin("target")
     server.ask("CREATE DATABASE shop; USE shop; CREATE TABLE a (id INT); CREATE TABLE b (id INT)")
     server.ask("USE shop; CREATE VIEW good AS SELECT * FROM a; CREATE VIEW broken AS SELECT * FROM b; DROP TABLE b")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A database of every kind of table comes back whole, from one real server to another: `pytest tests/databases`."""
+"""Restore a database with every kind of table from one real server to another: `pytest tests/databases`."""
 
 from __future__ import annotations
 
@@ -25,22 +25,22 @@ def live(begin: Begin, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Serve
     return server
 
 
-def test_everything_of_a_database_comes_back(begin: Begin, live: Server) -> None:
+def test_restores_every_object_of_a_database(begin: Begin, live: Server) -> None:
     backup = begin("backup")
     backup.ask(SHOP + VALUES)
     live.ask("CREATE DATABASE shop; USE shop; CREATE TABLE orders (id INT PRIMARY KEY) ENGINE=Aria")
     live.ask("USE shop; CREATE TABLE prices (id INT) WITH SYSTEM VERSIONING; CREATE SEQUENCE numbers")
     live.ask("USE shop; CREATE TRIGGER old AFTER INSERT ON orders FOR EACH ROW SET @old = 1")
-    told: list[str] = []
-    rows = load_copy(backup, "shop", [], "restored", told.append)
+    messages: list[str] = []
+    rows = load_copy(backup, "shop", [], "restored", messages.append)
     assert (rows["search"], rows["prices"], rows["numbers"], rows["orders"]) == (1, 0, 0, 2)
-    done = exchange("shop", "restored", "kept")
-    assert done == {"tables": 11, "kept": "database kept"}
+    result = exchange("shop", "restored", "kept")
+    assert result == {"tables": 11, "kept": "database kept"}
     assert live.dumped("shop", *EVERYTHING) == backup.dumped("shop", *EVERYTHING)
     assert live.ask("SHOW TABLES FROM kept").split() == ["numbers", "orders", "prices"]
 
 
-def test_a_row_as_large_as_the_server_takes_comes_back(begin: Begin, live: Server) -> None:
+def test_restores_a_row_of_the_maximum_size(begin: Begin, live: Server) -> None:
     backup = begin("backup", "--max-allowed-packet=1G")
     backup.ask(f"CREATE DATABASE shop; {LARGE_ROW}")
     live.ask(f"SET GLOBAL max_allowed_packet = {64 * 2**20}")
@@ -49,7 +49,7 @@ def test_a_row_as_large_as_the_server_takes_comes_back(begin: Begin, live: Serve
     assert int(live.ask("SELECT @@global.max_allowed_packet")) == 64 * 2**20
 
 
-def test_one_table_of_any_kind_comes_back(begin: Begin, live: Server) -> None:
+def test_restores_a_single_table_of_any_kind(begin: Begin, live: Server) -> None:
     backup = begin("backup")
     backup.ask(SHOP)
     for table in ("prices", "search", "numbers"):
@@ -58,7 +58,7 @@ def test_one_table_of_any_kind_comes_back(begin: Begin, live: Server) -> None:
     assert live.ask("SELECT COUNT(*) FROM with_prices.prices FOR SYSTEM_TIME ALL").strip() == "2"
 
 
-def test_the_live_database_is_as_it_was_when_the_exchange_fails(begin: Begin, live: Server) -> None:
+def test_failed_swap_leaves_the_live_database_unchanged(begin: Begin, live: Server) -> None:
     live.ask(SHOP)
     before = live.dumped("shop", *EVERYTHING)
     live.ask("CREATE DATABASE restored; CREATE TABLE restored.`a` (id INT)")
@@ -77,7 +77,7 @@ def test_a_second_restore_keeps_what_the_first_one_kept(live: Server) -> None:
     assert live.ask("SELECT * FROM kept_2.orders").strip() == "0"
 
 
-def test_a_view_that_cannot_be_made_is_named(begin: Begin, live: Server) -> None:
+def test_reports_a_view_that_cannot_be_created(begin: Begin, live: Server) -> None:
     backup = begin("backup")
     backup.ask("CREATE DATABASE shop; USE shop; CREATE TABLE a (id INT); CREATE TABLE b (id INT)")
     backup.ask("USE shop; CREATE VIEW v AS SELECT * FROM shop.b; DROP TABLE b")
@@ -86,7 +86,7 @@ def test_a_view_that_cannot_be_made_is_named(begin: Begin, live: Server) -> None
     assert exchange("shop", "restored", "kept")["missing"] == ["view v"]
 
 
-def test_a_large_shop_has_a_long_statement(live: Server) -> None:
+def test_swaps_many_tables_in_one_statement(live: Server) -> None:
     live.ask("CREATE DATABASE shop; CREATE DATABASE restored")
     names = [f"a_table_with_a_name_as_long_as_those_of_magento_are_{number}" for number in range(900)]
     live.ask("".join(f"CREATE TABLE restored.{name} (id INT) ENGINE=MEMORY;" for name in names))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`trivet db load` into a Galera member with a binary log, as a node with backups is."""
+"""`trivet db load` into a Galera member with a binary log, as on a node with backups."""
 
 from __future__ import annotations
 
@@ -103,8 +103,8 @@ def references(shop: Shop) -> list[str]:
 def test_the_output_of_mariadb_dump_loads(member: Shop, options: tuple[str, ...], replace: bool) -> None:
     member.reset("CREATE TABLE installed (id INT PRIMARY KEY);")
     member.server.ask(SOURCE)
-    words = ["mariadb-dump", "--no-defaults", "-uroot", f"--socket={member.server.socket}", "--routines"]
-    dump = subprocess.run([*words, "--skip-lock-tables", *options, "main"], capture_output=True, check=True).stdout
+    argv = ["mariadb-dump", "--no-defaults", "-uroot", f"--socket={member.server.socket}", "--routines"]
+    dump = subprocess.run([*argv, "--skip-lock-tables", *options, "main"], capture_output=True, check=True).stdout
     loaded = member.load(dump, replace=replace)
     assert (loaded.tables, loaded.removed_tables) == (7, ["installed"] if replace else [])
     assert member.ask("SELECT HEX(note) FROM sale") == member.server.ask("SELECT HEX(note) FROM main.sale").split()

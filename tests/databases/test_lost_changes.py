@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Binary logs that go on after changes that they have lost, as those of a cluster's member after a power loss do."""
+"""Binary logs with a gap, as a cluster member has after a power loss."""
 
 from __future__ import annotations
 
@@ -29,17 +29,17 @@ def logs(begin: Begin, tmp_path: Path) -> list[Path]:
     server.ask("INSERT INTO s.t VALUES (4); FLUSH BINARY LOGS")
     copies = tmp_path / "copies"
     copies.mkdir()
-    found = sorted((tmp_path / "server" / "data").glob("binlog.??????"))[-4:-1]
-    return [Path(shutil.copy2(path, copies)) for path in found]
+    originals = sorted((tmp_path / "server" / "data").glob("binlog.??????"))[-4:-1]
+    return [Path(shutil.copy2(path, copies)) for path in originals]
 
 
-def test_a_restore_does_not_go_on_over_lost_changes(logs: list[Path]) -> None:
+def test_refuses_to_replay_across_a_gap(logs: list[Path]) -> None:
     last = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(logs[0].stat().st_mtime))
     with pytest.raises(AgentError, match=rf"changes before binary log binlog\.\d+ were lost .* use --to '{last}'"):
         replayable_logs(logs, LATEST, print, "0-1-2")
 
 
-def test_what_was_before_them_can_be_restored(logs: list[Path]) -> None:
+def test_restores_up_to_the_gap(logs: list[Path]) -> None:
     assert replayable_logs(logs, logs[0].stat().st_mtime - 1, print, "0-1-2") == logs[:2]
 
 
@@ -49,18 +49,18 @@ def test_logs_that_begin_after_the_backup_are_refused(logs: list[Path]) -> None:
     assert replayable_logs(logs[:2], LATEST, print, "0-1-2") == logs[:2]
 
 
-def test_what_the_backup_has_is_not_missed(logs: list[Path]) -> None:
+def test_gap_before_the_backup_is_ignored(logs: list[Path]) -> None:
     assert replayable_logs(logs, LATEST, print, "0-1-14") == logs
 
 
-def test_a_node_knows_whether_its_logs_go_on_from_a_backup(logs: list[Path]) -> None:
+def test_detects_whether_logs_continue_from_a_backup(logs: list[Path]) -> None:
     assert continues_from(logs[:2], "0-1-2") and continues_from(logs, "0-1-14")
     assert not continues_from(logs, "0-1-2")
-    # After a whole copy, also where the cluster counted in another domain at the time of the backup.
+    # After a full state transfer, even if the cluster used another GTID domain at the time of the backup.
     assert not continues_from(logs[1:2], "0-1-2") and not continues_from(logs[1:2], "1-1-2")
 
 
-def test_logs_need_no_changes_that_the_node_of_the_backup_made_alone(logs: list[Path], tmp_path: Path) -> None:
+def test_replay_ignores_local_changes_of_the_backup_node(logs: list[Path], tmp_path: Path) -> None:
     server = RestoredServer(tmp_path / "server")
     server.ask("DELETE FROM s.t")
     server.replay(logs, "0-1-2,1001-1-3", LATEST)
@@ -68,7 +68,7 @@ def test_logs_need_no_changes_that_the_node_of_the_backup_made_alone(logs: list[
     assert server.ask("SELECT _utf8mb4 x'c3bc'").strip() == "ü"
 
 
-def test_logs_that_count_from_one_after_the_backup_are_found_out(logs: list[Path]) -> None:
+def test_detects_a_sequence_reset_after_the_backup(logs: list[Path]) -> None:
     before, after = time.time() - 3600, time.time()
     assert has_sequence_reset(logs, "1-1-500", before) and has_sequence_reset(logs, "0-1-500", before)
     assert not has_sequence_reset(logs, "0-1-2", after), "the cluster's own first change"

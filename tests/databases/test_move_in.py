@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A shop's keys, domains and media come from elsewhere. The node is this machine."""
+"""Migrate a shop's encryption keys, domains and media. This machine acts as the node."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def shop(begin: Begin, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Shop:
     return Shop.on(begin("node"), tmp_path, monkeypatch)
 
 
-def test_keys_and_domains_follow(shop: Shop, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_migrates_keys_and_domains(shop: Shop, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     routes = json.dumps({"https://*.new.test/": {}}).encode()
     monkeypatch.setenv("MAGENTO_CLOUD_ROUTES", base64.b64encode(routes).decode())
     with pytest.raises(InputError, match="it is not a Magento database"):
@@ -76,7 +76,7 @@ def test_keys_and_domains_follow(shop: Shop, tmp_path: Path, monkeypatch: pytest
 
 
 def test_media_are_sent_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Debian's MariaDB server brings rsync with it."""
+    """rsync is installed as a dependency of Debian's MariaDB server."""
     source, target = tmp_path / "-old: shop", tmp_path / "a $mount"
     names = ["a b", "-e", "two\nlines", "Ünö [1]*", "latin\udce4", "'\"\\$(id)", "x" * 255, "sub/cache/kept"]
     for name in (*names, "cache/left"):
@@ -92,16 +92,16 @@ def test_media_are_sent_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
     monkeypatch.setattr(inside, "node_command", command)
     monkeypatch.setattr(inside, "HOME", str(tmp_path))
     monkeypatch.chdir(tmp_path)
-    there = ApplicationClient(environment(), environment().nodes[0], "shop-0", {target.name: True}, {})
+    client = ApplicationClient(environment(), environment().nodes[0], "shop-0", {target.name: True}, {})
 
     def again() -> UploadResult:
-        return upload(there, target.name, Path(source.name), ["/cache"], str)
+        return upload(client, target.name, Path(source.name), ["/cache"], str)
 
     assert [again(), again()] == [UploadResult(8, 8), UploadResult(8, 0)]
     assert {str(path.relative_to(target)) for path in target.rglob("*") if path.is_file()} == {*names, "theirs"}
     (source / "a b").write_text("two")
     assert again() == UploadResult(8, 1) and (target / "a b").read_text() == "two"
-    away = NodeCommand(("sh", "-c", "echo Connection refused >&2; exit 255", ""))
-    monkeypatch.setattr(inside, "node_command", lambda *_words, **_options: away)
+    unreachable = NodeCommand(("sh", "-c", "echo Connection refused >&2; exit 255", ""))
+    monkeypatch.setattr(inside, "node_command", lambda *_words, **_options: unreachable)
     with pytest.raises(RemoteError, match="of node-1: Connection refused"):
         again()

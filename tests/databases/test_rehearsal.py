@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a statement does is found out on a copy of its table, with a real server; the table itself stays as it is."""
+"""Determine a statement's effect on a copy of its table, using a real server. The live table stays unchanged."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def live(begin):
 
 @pytest.fixture
 def folder():
-    """With a name that is short enough for a socket. Nothing is left of it."""
+    """A path that is short enough for a socket. The rehearsal must remove it."""
     with tempfile.TemporaryDirectory() as parent:
         yield Path(parent) / "rehearsal"
         assert not any(Path(parent).iterdir())
@@ -48,26 +48,26 @@ def fill(live, table, rows=3):
     live.ask(f"CREATE TABLE {table} {TABLE}; INSERT {table} (name, data) SELECT seq, 0xFF00 FROM seq_1_to_{rows}")
 
 
-def test_each_change_is_told_as_what_it_is(live, folder):
+def test_describes_each_change(live, folder):
     tables = [f"t{number}" for number in range(len(CHANGES))]
     for table in (*tables, "old"):
         fill(live, table)
     statements = [Statement(table, f"ALTER TABLE {table} {text}") for table, text in zip(tables, CHANGES, strict=True)]
     statements += [Statement("ne`w", f"CREATE TABLE `ne``w` {TABLE}"), Statement("old", "DROP TABLE old")]
     before = live.dump([], "--skip-comments")
-    done = rehearsal.rehearse(statements, live, folder)
-    assert [(one.effect.words, one.effect.only_adds) for one in done] == [
-        *((f"{table} {said[0]}", said[1]) for table, said in zip(tables, CHANGES.values(), strict=True) if said),
+    changes = rehearsal.rehearse(statements, live, folder)
+    assert [(one.effect.words, one.effect.only_adds) for one in changes] == [
+        *((f"{table} {want[0]}", want[1]) for table, want in zip(tables, CHANGES.values(), strict=True) if want),
         ("table ne`w is created", True),
         ("table old is dropped", False),
     ]
     assert live.dump([], "--skip-comments") == before
-    assert done[0].statement.text.endswith("ALGORITHM=INSTANT")
-    live.ask(script([one.statement.text for one in done if one.effect.only_adds]))
+    assert changes[0].statement.text.endswith("ALGORITHM=INSTANT")
+    live.ask(script([one.statement.text for one in changes if one.effect.only_adds]))
     assert live.ask("SHOW FULL COLUMNS FROM t0 LIKE 'note'").endswith("\tis NOT NULL; \\! größer\n")
 
 
-def test_rows_count_where_they_are_read(live, folder, monkeypatch):
+def test_duration_scales_with_rows_only_if_they_are_read(live, folder, monkeypatch):
     fill(live, "large", 10_000)
     live.ask("ANALYZE TABLE large")
     timed = rehearsal._time_statement
@@ -88,5 +88,5 @@ def test_a_key_that_is_dropped_and_added_again_is_no_change(live, folder):
         key = f"CONSTRAINT {table}_up FOREIGN KEY (id) REFERENCES parent (id) {action}"
         statements.append(Statement(table, f"ALTER TABLE {table} MODIFY id INT NULL, ADD {key}"))
     statements.append(Statement("larger", "ALTER TABLE larger ADD COLUMN note TEXT"))
-    done = rehearsal.rehearse(statements, live, folder)
-    assert [one.statement.table for one in done] == ["changed", "changed", "larger"]
+    changes = rehearsal.rehearse(statements, live, folder)
+    assert [one.statement.table for one in changes] == ["changed", "changed", "larger"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A whole sync of more than plain tables; source, scratch and target are databases of one server."""
+"""A full sync of special kinds of tables. Source, scratch and target are databases of one server."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ CREATE VIEW good AS SELECT id FROM visits;
 RULES = "tables: {visits: {columns: {email: email}}, search: {columns: {email: email}}}"
 
 
-def test_everything_gets_there_and_nobodys_address(
+def test_copies_everything_except_addresses(
     begin: Begin, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     server = Scratch(begin("server"))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A database with what a shop may have, and what is easily lost on the way."""
+"""A database with objects and values that are easily lost in a dump or restore."""
 
 SHOP = """
 CREATE DATABASE shop; USE shop;
@@ -44,4 +44,4 @@ LARGE_ROW = """
 CREATE TABLE shop.large (id INT PRIMARY KEY, content LONGBLOB);
 INSERT INTO shop.large VALUES (1, REPEAT(x'00ff275c', 15000000));
 """
-"""60 MB: a server with the role's limit takes it, and not its twice as long text in a dump."""
+"""60 MB: within the role's packet limit, unlike its text form in a dump, which is twice as long."""

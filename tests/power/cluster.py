@@ -28,31 +28,31 @@ CREATE TABLE shop.items (id BIGINT PRIMARY KEY, text TEXT);
 ORDERS = "SELECT id FROM shop.orders JOIN shop.items USING (id)"
 CLIENTS, ORDERS_OF_A_CLIENT = 4, 2000
 BY_ITSELF_SECONDS = 60.0
-"""What the healer gives members of a saved view to find each other."""
+"""How long the healer waits for members of a saved view to find each other."""
 START_SECONDS = 400.0
 POLL_SECONDS = 1.5
 
 
 @dataclass
 class Cluster:
-    """The members, and the orders that their clients know of."""
+    """The members, and the orders acknowledged to their clients."""
 
     folder: Path
     members: list[Member]
     machines: list[Machine]
 
     def each(self, function: str, *arguments: object, of: Sequence[Machine] = ()) -> list[Any]:
-        """Ask all at once, or some."""
+        """Call a function on all machines, or on those given, in parallel."""
         with ThreadPoolExecutor() as pool:
             return list(pool.map(lambda machine: machine.ask(function, *arguments), of or self.machines))
 
     def power_on(self) -> None:
-        """Have all machines run, and no server yet."""
+        """Start all machines, but not MariaDB."""
         for machine in self.machines:
             machine.power_on()
 
     def form(self) -> None:
-        """Make a new cluster with an empty shop."""
+        """Create a new cluster with an empty shop."""
         self.power_on()
         self.each("install")
         self.machines[0].ask("start", "--wsrep-new-cluster")
@@ -61,10 +61,10 @@ class Cluster:
         self._join(self.machines)
 
     def recover(self, *, by_election: bool) -> str:
-        """Start all members; in which way the primary component came back.
+        """Start all members and return how the primary component was restored.
 
         Args:
-            by_election: as when the members of the saved view do not find each other.
+            by_election: Force an election, as when the members of the saved view do not find each other.
         """
         if not by_election and can_auto_recover(self.members, self._reports()):
             self.each("start")
@@ -79,7 +79,7 @@ class Cluster:
         return "by election"
 
     def elect(self) -> Machine:
-        """Have the member that the election names form the primary component."""
+        """Hold an election and bootstrap the primary component on the winner."""
         self.each("settle")
         election = elect(self.members, self._reports())
         assert election.outcome is Outcome.ELECTED, f"{election.reason}\n{election.evidence}"
@@ -89,48 +89,48 @@ class Cluster:
         return winner[0]
 
     def _reports(self) -> dict[str, MemberReport]:
-        return {said["node"]: MemberReport.from_dict(said) for said in self.each("report")}
+        return {report["node"]: MemberReport.from_dict(report) for report in self.each("report")}
 
     def _join(self, machines: Sequence[Machine]) -> None:
-        """Start who does not run, again and again as systemd does, until all are in step."""
+        """Restart stopped members repeatedly, as systemd does, until all are synced."""
         end = time.monotonic() + START_SECONDS
         while True:
             reports = self.each("report", of=machines)
-            if all(said["synced"] for said in reports):
+            if all(report["synced"] for report in reports):
                 self.each("started", of=machines)
                 return
             assert time.monotonic() < end, f"see the logs in {self.folder / 'outside'}: {reports}"
-            for machine, said in zip(machines, reports, strict=True):
-                # As the healer does: one whose transfer failed half-way runs on, outside of the cluster.
-                if said["component"] == "Disconnected" and not said["transfer"] and machines[1:]:
+            for machine, report in zip(machines, reports, strict=True):
+                # As the healer does: after a failed transfer, a member keeps running outside the cluster.
+                if report["component"] == "Disconnected" and not report["transfer"] and machines[1:]:
                     machine.ask("kill")
-            if down := [machine for machine, said in zip(machines, reports, strict=True) if said["down"]]:
+            if down := [machine for machine, report in zip(machines, reports, strict=True) if report["down"]]:
                 self.each("start", of=down)
             time.sleep(POLL_SECONDS)
 
     def order(self, writer: Machine) -> None:
-        """Have clients place orders; returns once the first ones are acknowledged."""
+        """Start clients that place orders, and wait until the first ones are acknowledged."""
         before, first = len(self.acknowledged()), time.time_ns() // 1000
         for client in range(CLIENTS):
             writer.ask("order", first + client * ORDERS_OF_A_CLIENT, ORDERS_OF_A_CLIENT, 0.01)
         end = time.monotonic() + START_SECONDS
         while len(self.acknowledged()) < before + CLIENTS:
-            assert time.monotonic() < end, "no order is taken"
+            assert time.monotonic() < end, "no order was acknowledged"
             time.sleep(0.05)
 
     def acknowledged(self) -> set[str]:
-        """All orders whose commit a client has seen."""
+        """Return all orders whose commit was acknowledged to a client."""
         path = self.folder / "outside" / "acknowledged"
         return set(path.read_text().split()) if path.exists() else set()
 
     def orders(self) -> list[set[str]]:
-        """The whole orders of each member."""
+        """Return the complete orders on each member."""
         return [set(rows.split()) for rows in self.each("sql", f"SET wsrep_sync_wait = 1; {ORDERS}")]
 
 
 @contextlib.contextmanager
 def cluster_in(folder: Path, environment: Environment, debian: Path, **settings: object) -> Iterator[Cluster]:
-    """A cluster without power, with the disks that the folder has.
+    """Yield a powered-off cluster that uses the disks in the directory.
 
     Args:
         settings: variables of the role.

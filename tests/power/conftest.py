@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clusters whose power can be cut, of the Debian that TRIVET_POWER_RELEASE names."""
+"""Clusters whose power can be cut, running the Debian release in TRIVET_POWER_RELEASE."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ Clusters = Callable[..., AbstractContextManager[Cluster]]
 
 @pytest.fixture(scope="session")
 def clusters(tmp_path_factory: pytest.TempPathFactory) -> Clusters:
-    """Takes a folder, and variables of the role."""
+    """Return a cluster factory that takes a directory and role variables."""
     install_packages(print, ("e2fsprogs", "iproute2", "mmdebstrap", "restic"))
     facts = {**FACTS, "distribution_major_version": RELEASE.version}
     environment = Environment("production", tmp_path_factory.mktemp("inventory"), facts)

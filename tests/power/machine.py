@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Machines whose power can be cut: namespaces of this one, each with a disk that forgets what was not synced.
+"""Machines whose power can be cut: local namespaces, each with a disk that loses unsynced writes.
 
-The disk is ext4 in a file. A cut shuts the file system down without a flush, as the kernel's own tests of file
-systems do. Mounts, loop devices and networks are the namespaces' own, and end with them.
+The disk is ext4 in a file. A cut shuts the file system down without a flush, as the kernel's file system tests do.
+Mounts, loop devices and networks belong to the namespaces and are removed with them.
 """
 
 from __future__ import annotations
@@ -43,32 +43,32 @@ chroot . env -i PATH=/usr/sbin:/usr/bin PYTHONPATH=/checkout/src PYTHONPYCACHEPR
 
 
 class Refused(Exception):
-    """What a machine was asked for has failed."""
+    """A call on a machine failed."""
 
 
 @contextlib.contextmanager
 def network() -> Iterator[int]:
-    """A network that leads nowhere; the process that has it."""
-    words = ["unshare", "--net", "sh", "-c", "ip link set lo up; echo; exec cat"]
-    with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
+    """Create an isolated network namespace and yield the PID that holds it."""
+    argv = ["unshare", "--net", "sh", "-c", "ip link set lo up; echo; exec cat"]
+    with subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
         assert holder.stdout is not None
         holder.stdout.readline()
         yield holder.pid
 
 
 def within(holder: int, script: str) -> list[str]:
-    """The words that run a script in a network."""
+    """Return the command that runs a script in a network namespace."""
     return ["nsenter", f"--target={holder}", "--net", "sh", "-ec", script]
 
 
 class Machine:
-    """A machine that runs ``member.py``. Nothing but its disk outlives a cut.
+    """A machine that runs ``member.py``. Only its disk survives a cut.
 
     Args:
-        folder: its own; beside it are ``outside`` and ``shared``, which all machines have and no cut touches.
-        debian: a root with the packages.
-        files: beside those of the root, by their paths.
-        holder: of its network.
+        folder: Its directory. The siblings ``outside`` and ``shared`` are common to all machines and survive cuts.
+        debian: A root file system with the packages.
+        files: Additional files, by path.
+        holder: The PID that holds its network namespace.
     """
 
     def __init__(self, folder: Path, debian: Path, files: Mapping[str, str], holder: int) -> None:
@@ -85,7 +85,7 @@ class Machine:
             run(["mkfs.ext4", "-q", str(folder / "disk"), "2G"])
 
     def power_on(self) -> None:
-        """Begin with nothing in memory."""
+        """Boot the machine with empty memory."""
         restic = shutil.which("restic")
         assert restic, "apt-get install restic (bin/test does it)"
         boot = f"mount -t tmpfs tmpfs memory && mkdir memory/upper memory/work {BOOT}"
@@ -100,7 +100,7 @@ class Machine:
         )
 
     def ask(self, function: str, *arguments: object) -> Any:
-        """What a function of ``member.py`` returns there."""
+        """Call a function of ``member.py`` on the machine and return its result."""
         assert self._process and self._process.stdin and self._process.stdout
         print(json.dumps([function, *arguments]), file=self._process.stdin, flush=True)
         answer = json.loads(self._process.stdout.readline())
@@ -109,16 +109,16 @@ class Machine:
         return answer["result"]
 
     def freeze(self) -> None:
-        """Have its programs stand still."""
+        """Suspend all its processes."""
         if self._process:
             os.killpg(self._process.pid, signal.SIGSTOP)
 
     def forget(self) -> None:
-        """Have nothing more reach its disk."""
+        """Shut down its file system without a flush."""
         if self._process:
             disk = os.open(f"/proc/{self._process.pid}/root{self._folder}/root/var/lib/mysql", os.O_RDONLY)
             try:
-                # It must never meet a file system of this machine.
+                # Never shut down a file system of the host.
                 number = os.fstat(disk).st_dev
                 behind = Path(f"/sys/dev/block/{os.major(number)}:{os.minor(number)}/loop/backing_file").read_text()
                 assert behind.strip() == str(self._folder / "disk")
@@ -127,7 +127,7 @@ class Machine:
                 os.close(disk)
 
     def end(self) -> None:
-        """End its programs, and wait until its disk is free."""
+        """Kill its processes and wait until its disk is detached."""
         process, self._process = self._process, None
         if process:
             os.killpg(process.pid, signal.SIGKILL)
@@ -137,7 +137,7 @@ class Machine:
 
 
 def cut(machines: Sequence[Machine]) -> None:
-    """Cut the power of all at once: none sees another one fall, nor its own disk fail."""
+    """Cut the power of all machines at once, so that none sees another one or its own disk fail."""
     for step in (Machine.freeze, Machine.forget, Machine.end):
         for machine in machines:
             step(machine)

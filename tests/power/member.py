@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs on a machine of ``machine.py``: the agent's own functions, and what systemd does for MariaDB on a node.
+"""Runs on a machine from ``machine.py``: calls the agent's functions, and stands in for systemd's MariaDB unit.
 
-Takes a call a line, and answers each by a line of JSON. Nothing here is a test.
+Reads one call per line and responds with one line of JSON.
 """
 
 from __future__ import annotations
@@ -32,28 +32,28 @@ LOG = Path(f"/outside/{NODE.name}.log")
 UNIT = Path("/etc/systemd/system/mariadb.service.d/trivet.conf")
 SAVED = MARIADB_DIRECTORY / "grastate.dat"
 KEY = "/run/mysqld/tls.pem"
-"""Else MariaDB 11 takes seconds to make one at each start. Without TLS its state transfer fails."""
+"""Otherwise MariaDB 11 spends seconds generating one at each start. Without TLS, its state transfer fails."""
 servers: list[subprocess.Popen[bytes]] = []
 
 
 def install() -> None:
-    """What the package does."""
+    """Initialize the data directory, as the package does."""
     (MARIADB_DIRECTORY / "lost+found").rmdir()
     options = ["--no-defaults", "--user=mysql", f"--datadir={MARIADB_DIRECTORY}"]
     run_command(["mariadb-install-db", *options], 300)
 
 
 def start(*options: str) -> None:
-    """What the unit does."""
+    """Start MariaDB as the unit does."""
     account: dict[str, Any] = {"user": "mysql", "group": "mysql", "stdin": subprocess.DEVNULL}
     with LOG.open("ab") as log:
         position = subprocess.check_output(["galera_recovery"], stderr=log, text=True, **account).split()
-        assert position, "without its position a member takes the data of the others for its own"
+        assert position, "galera_recovery found no position, so the member would assume that it is up to date"
         servers.append(subprocess.Popen(["mariadbd", *options, *position], stdout=log, stderr=log, **account))
 
 
 def started() -> None:
-    """What the unit does once the server is ready."""
+    """Run the unit's ExecStartPost commands."""
     for words in re.findall(r"^ExecStartPost=[-+]*(.+)$", UNIT.read_text(), re.MULTILINE):
         run_command(words.split(), 300)
 
@@ -91,7 +91,7 @@ def bootstrap() -> None:
 
 
 def order(first: int, count: int, pause_seconds: float) -> None:
-    """Begin a client that places orders. It notes each outside of the machine, once its commit is acknowledged."""
+    """Start a client that places orders and records each acknowledged one outside the machine."""
     statements = Path(f"/tmp/orders-{first}")
     one = "BEGIN; INSERT INTO orders VALUES ({0}); INSERT INTO items VALUES ({0}, REPEAT('x', 200)); COMMIT;"
     one += f" SELECT {{0}}; DO SLEEP({pause_seconds});\n"
@@ -114,7 +114,7 @@ def gap() -> bool:
 
 
 def restored(statement: str) -> str:
-    """The answer of a database that was restored up to the last change in the store."""
+    """Restore the latest state from the repository and run a query on it."""
     store = Repository(SETTINGS)
     with restore.restored_server(
         NODE, store, restore.select_backup(store, "", LATEST), LATEST, lambda _line: None

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """All nodes lose power at once, and no acknowledged order is lost: `bin/test power`.
 
-The series goes on where its last run ended, up to TRIVET_POWER_CUTS cuts. Remove ``.cache/power`` for a new one.
+The series resumes after its last run, up to TRIVET_POWER_CUTS cuts. Remove ``.cache/power`` to start a new one.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ def test_the_elected_member_has_every_order(clusters: Clusters, tmp_path: Path) 
 
 @pytest.mark.long
 def test_orders_are_lost_where_commits_are_not_synced(clusters: Clusters, tmp_path: Path) -> None:
-    """The disks do forget: else the other tests would show nothing."""
+    """Control test: the disks do lose unsynced writes, so the other tests are meaningful."""
     with clusters(tmp_path, database_sync_commits=False) as cluster:
         cluster.form()
         for _ in range(5):
@@ -53,7 +53,7 @@ def test_orders_are_lost_where_commits_are_not_synced(clusters: Clusters, tmp_pa
 
 
 @pytest.mark.long
-def test_what_syncing_costs(clusters: Clusters, tmp_path: Path) -> None:
+def test_measures_the_cost_of_syncing(clusters: Clusters, tmp_path: Path) -> None:
     commits = "INSERT INTO shop.orders VALUES (UUID_SHORT());" * COMMITS
     taken: dict[tuple[int, int], list[float]] = {(2, 0): [], (1, 1): []}
     with clusters(tmp_path) as cluster:
@@ -90,7 +90,7 @@ def test_a_series_of_cuts_loses_no_order(clusters: Clusters) -> None:
 
 
 def one_cut(cluster: Cluster, number: int) -> dict[str, object]:
-    """Every third ends in an election. After every tenth a backup of before it is restored, with the binary logs."""
+    """Cut the power once. Every third cut forces an election; every tenth also tests a point-in-time restore."""
     if restores := number % 10 == 0:
         random.choice(cluster.machines).ask("back_up")
     cut_under_load(cluster)
@@ -98,10 +98,10 @@ def one_cut(cluster: Cluster, number: int) -> dict[str, object]:
     first, *others = cluster.orders()
     assert others == [first, first], "the members differ"
     row = {"cut": number, "recovered": way, "acknowledged": len(acknowledged), "lost": len(acknowledged - first)}
-    row["positions"] = sorted({said.strip() for said in cluster.each("sql", "SELECT @@gtid_binlog_pos")})
+    row["positions"] = sorted({value.strip() for value in cluster.each("sql", "SELECT @@gtid_binlog_pos")})
     if restores:
         for machine in random.sample(cluster.machines, 3):
-            # Each has something new to send, be it one that has lost its logs.
+            # Give each member something to upload, even one that lost its logs.
             machine.ask("sql", f"INSERT INTO shop.orders VALUES ({time.time_ns()})")
             machine.ask("ship")
         row["not_restored"] = len(acknowledged - set(cluster.machines[0].ask("restored", ORDERS).split()))

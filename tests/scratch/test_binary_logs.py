@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Binary logs of a real server that were cut or changed: how much of them a restore repeats."""
+"""How much a restore replays of real binary logs that are truncated or corrupt."""
 
 from __future__ import annotations
 
@@ -46,12 +46,12 @@ shutil.rmtree(copies, ignore_errors=True)
 copies.mkdir()
 logs = [Path(shutil.copy(path, copies)) for path in sorted(Path("/var/lib/mysql").glob("binlog.??????"))[:4]]
 exec(sys.argv[1])
-told = []
+messages = []
 try:
-    good = [path.name for path in intact(logs, float(sys.argv[2]), told.append)]
+    good = [path.name for path in intact(logs, float(sys.argv[2]), messages.append)]
 except AgentError as problem:
-    good, told = [], [str(problem)]
-print(json.dumps([len(good), *told]))
+    good, messages = [], [str(problem)]
+print(json.dumps([len(good), *messages]))
 """
 CUT = "open(logs[{0}], 'r+b').truncate(logs[{0}].stat().st_size - 150)"
 FLIP = "data = bytearray(logs[1].read_bytes()); data[-200] ^= 1; logs[1].write_bytes(data)"
@@ -59,16 +59,16 @@ FLIP = "data = bytearray(logs[1].read_bytes()); data[-200] ^= 1; logs[1].write_b
 
 @pytest.fixture(scope="module", params=["bookworm", "trixie"])
 def server(request: pytest.FixtureRequest) -> Iterator[ScratchDatabase]:
-    """Four logs: the third is of a server that lost its power while it wrote."""
-    with scratch_database(print, label="test-binary-logs", image=scratch_image(request.param)) as made:
-        made.stop()
-        (made.path / "agent.pyz").write_bytes(archive.build(Path(trivet.__file__).parent))
-        made.run(["bash", "-c", SERVER])
-        yield made
+    """Create four logs. The third is from a server that lost power during a write."""
+    with scratch_database(print, label="test-binary-logs", image=scratch_image(request.param)) as database:
+        database.stop()
+        (database.path / "agent.pyz").write_bytes(archive.build(Path(trivet.__file__).parent))
+        database.run(["bash", "-c", SERVER])
+        yield database
 
 
 @pytest.mark.parametrize(
-    ("damage", "until", "good", "told"),
+    ("damage", "until", "good", "message"),
     [
         ("pass", "inf", 4, ""),
         (CUT.format(-1), "inf", 4, "the last binary log is incomplete: changes after"),
@@ -78,8 +78,8 @@ def server(request: pytest.FixtureRequest) -> Iterator[ScratchDatabase]:
         ("del logs[1]", "inf", 0, "the binary log before binlog.000003 is missing"),
     ],
 )
-def test_what_is_missing_is_told(server: ScratchDatabase, damage: str, until: str, good: int, told: str) -> None:
-    said = json.loads(server.run(["python3", "-I", "-c", LOOK, damage, until]))
-    assert said[0] == good, said
-    assert told in " ".join(said[1:])
-    assert bool(told) == bool(said[1:])
+def test_reports_missing_changes(server: ScratchDatabase, damage: str, until: str, good: int, message: str) -> None:
+    result = json.loads(server.run(["python3", "-I", "-c", LOOK, damage, until]))
+    assert result[0] == good, result
+    assert message in " ".join(result[1:])
+    assert bool(message) == bool(result[1:])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What `trivet db load` runs on a node, against a real member of a Galera cluster."""
+"""Run the node-side command of `trivet db load` against a real Galera member."""
 
 from __future__ import annotations
 
@@ -32,25 +32,25 @@ LINES = 20
 
 @pytest.fixture(scope="module")
 def server() -> Iterator[ScratchDatabase]:
-    with scratch_database(print, label="test-load") as found:
-        found.run(["bash", "-c", MEMBER], timeout=120)
-        yield found
+    with scratch_database(print, label="test-load") as database:
+        database.run(["bash", "-c", MEMBER], timeout=120)
+        yield database
 
 
 def write_sets(server: ScratchDatabase) -> int:
-    """How many pieces the member has sent so far."""
-    said = server.run(["mariadb", f"--socket={SOCKET}", "-Ne", "SHOW STATUS LIKE 'wsrep_replicated'"])
-    return int(said.split()[1])
+    """Return the number of write sets that the member has replicated."""
+    output = server.run(["mariadb", f"--socket={SOCKET}", "-Ne", "SHOW STATUS LIKE 'wsrep_replicated'"])
+    return int(output.split()[1])
 
 
-def test_a_large_transaction_goes_to_the_other_nodes_in_pieces(server: ScratchDatabase) -> None:
+def test_large_transaction_is_replicated_in_fragments(server: ScratchDatabase) -> None:
     line = f"INSERT INTO big VALUES {','.join([ROW] * ROWS)};\n".encode()
     program, *options = CLIENTS["load"]
-    words = [program, f"--socket={SOCKET}", *options, "mysql"]
-    server.run(words, stdin="CREATE DATABASE shop; CREATE TABLE shop.big (a TEXT) ENGINE=InnoDB;")
+    argv = [program, f"--socket={SOCKET}", *options, "mysql"]
+    server.run(argv, stdin="CREATE DATABASE shop; CREATE TABLE shop.big (a TEXT) ENGINE=InnoDB;")
     before = write_sets(server)
-    words[-1] = "shop"
-    with server.stream(words, stdin=subprocess.PIPE) as process:
+    argv[-1] = "shop"
+    with server.stream(argv, stdin=subprocess.PIPE) as process:
         assert process.stdin is not None
         process.stdin.write(b"SET autocommit = 0;\nLOCK TABLES big WRITE;\n")
         for _ in range(LINES):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A real scratch database on this machine: `pytest tests/scratch`, as root on Debian. Some seconds each."""
+"""Real scratch databases, a few seconds each. Run `pytest tests/scratch` as root on Debian."""
 
 from __future__ import annotations
 
@@ -26,8 +26,8 @@ with scratch_database(print, label={LABEL!r}) as server:
 """
 
 
-def there() -> list[str]:
-    """Names of the containers of these tests."""
+def containers() -> list[str]:
+    """Return the names of these tests' containers."""
     command = ["incus", "list", f"user.trivet.scratch={LABEL}", "--format", "csv", "--columns", "n"]
     return subprocess.run(command, check=True, capture_output=True, text=True).stdout.split()
 
@@ -36,7 +36,7 @@ def count(server: ScratchDatabase) -> int:
     return int(server.sql("SELECT COUNT(*) FROM numbers", "shop"))
 
 
-def test_a_physical_backup_takes_the_place_of_its_data() -> None:
+def test_physical_backup_replaces_the_data() -> None:
     with scratch_database(print, label=LABEL) as server:
         server.sql("CREATE DATABASE shop; CREATE TABLE shop.numbers SELECT seq FROM mysql.seq_1_to_1000")
         with pytest.raises(GridError, match="Unknown database 'no'"):
@@ -51,24 +51,24 @@ def test_a_physical_backup_takes_the_place_of_its_data() -> None:
         server.run(["sh", "-ec", f"rm -r {inside}/*; cp -r {EXCHANGE}/backup/* {inside}/"])
         server.start()
         assert count(server) == 1000
-        # It has no way out, not even to this machine.
+        # It has no network access, not even to the host.
         assert [line.split()[1] for line in server.run(["ip", "-brief", "-4", "address"]).splitlines()] == ["UNKNOWN"]
         with server.stream(["mariadb-dump", "shop"]) as process:
             assert process.stdout is not None and b"CREATE TABLE `numbers`" in process.stdout.read()
         with pytest.raises(GridError, match="no such"), server.stream(["sh", "-c", "echo no such >&2; exit 3"]):
             pass
         folder = server.path
-    assert there() == [] and not folder.exists()
+    assert containers() == [] and not folder.exists()
 
 
 @pytest.mark.parametrize("sent", [signal.SIGTERM, signal.SIGKILL])
-def test_it_ends_with_its_process(sent: signal.Signals) -> None:
+def test_container_is_removed_after_its_process_ends(sent: signal.Signals) -> None:
     with subprocess.Popen([sys.executable, "-c", PROGRAM], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as owner:
         assert owner.stdout is not None
         while b"ready" not in (line := owner.stdout.readline()):
             assert line
         os.kill(owner.pid, sent)
         owner.wait(30)
-    assert bool(there()) == (sent is signal.SIGKILL)
+    assert bool(containers()) == (sent is signal.SIGKILL)
     with scratch_database(print, label="another") as server:
-        assert there() == [] and server.sql("SHOW DATABASES LIKE 'shop'") == ""
+        assert containers() == [] and server.sql("SHOW DATABASES LIKE 'shop'") == ""

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Data go from one database to another through a scratch database, as `trivet sync` does it. All three are real.
+"""Copy data between real databases through a scratch database, as `trivet sync` does.
 
-Source and target are databases of one server; in the place of SSH, commands run in its container.
+Source and target are databases of one server. Commands run in its container instead of over SSH.
 """
 
 from __future__ import annotations
@@ -69,7 +69,7 @@ INSERT INTO customer_entity (email) VALUES ('only@staging.de');
 
 @dataclass
 class Here:
-    """An application whose database is one of a scratch server."""
+    """A fake application client whose database is on a scratch server."""
 
     server: ScratchDatabase
     database: str
@@ -89,8 +89,8 @@ class Here:
 
     def dump(self, relationship: str, target: Any, _tell: Callable[[int], None], choice: DumpChoice) -> None:
         options, only = choice.dump_arguments(self, relationship)
-        words = ["mariadb-dump", "--single-transaction", "--hex-blob", *options, self.database, *only]
-        target.write(self.server.run(words).encode())
+        argv = ["mariadb-dump", "--single-transaction", "--hex-blob", *options, self.database, *only]
+        target.write(self.server.run(argv).encode())
 
     def run(self, command: str, _say: Callable[[str], None]) -> None:
         self.ran.append(command)
@@ -100,7 +100,7 @@ class Here:
 
 @dataclass
 class World:
-    """A shop in production and in Staging, and the way between them."""
+    """A production shop and a staging shop to sync between."""
 
     production: Here
     staging: Here
@@ -128,13 +128,13 @@ class World:
 
 @pytest.fixture(scope="module")
 def server() -> Iterator[ScratchDatabase]:
-    with scratch_database(print, label="test-sync") as found:
-        yield found
+    with scratch_database(print, label="test-sync") as database:
+        yield database
 
 
 @pytest.fixture
 def world(server: ScratchDatabase, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> World:
-    """Cleaned in the same server, too: a container for each of the tests would take a minute."""
+    """Sanitize on the same server too, because a container for each test would take a minute."""
 
     @contextmanager
     def same(*_words: object, **_options: object) -> Iterator[ScratchDatabase]:
@@ -153,21 +153,21 @@ def world(server: ScratchDatabase, tmp_path: Path, monkeypatch: pytest.MonkeyPat
 
 
 def test_no_address_of_production_gets_to_staging(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    # This one is cleaned where `trivet sync` does it.
+    # Sanitize in a separate container, as `trivet sync` does.
     monkeypatch.undo()
     world.sync()
     dump = world.dumped()
     assert "kunden.de" not in dump and "@shop.de" not in dump and "Müller" not in dump and "203.0.113" not in dump
     left = set(re.findall(r"[\w.+-]+@[\w.-]+", dump)) - {"press@shop.example.de", "logo@2x.png", "tester@agency.de"}
     assert left and {address.partition("@")[2] for address in left} - {"localhost"} == {"example.com"}
-    # What belongs together still does.
+    # Related rows still match.
     joined = "SELECT COUNT(*) FROM customer_entity c JOIN sales_order o ON o.customer_email = c.email"
     assert world.rows(f"{joined} AND o.customer_id = c.entity_id") == ["2000"]
     assert world.rows("SELECT COUNT(DISTINCT email) FROM customers") == ["2000"]
     assert world.rows("SELECT note FROM shop_note ORDER BY id")[0] == "hidden@example.com called"
 
 
-def test_a_backup_of_production_gets_there_the_same_way(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_syncs_from_a_production_backup(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.undo()
     source, copy = world.production, world.folder / "backup"
     with copy.open("wb") as target:
@@ -183,7 +183,7 @@ def test_a_backup_of_production_gets_there_the_same_way(world: World, monkeypatc
     assert "kunden.de" not in world.dumped()
 
 
-def test_staging_keeps_what_is_its_own(world: World) -> None:
+def test_staging_keeps_its_own_settings(world: World) -> None:
     world.sync()
     settings = dict(row.split("\t") for row in world.rows("SELECT path, value FROM core_config_data"))
     assert settings == {
@@ -205,7 +205,7 @@ def test_keys_of_production_do_not_get_to_an_empty_staging(world: World) -> None
     assert world.rows("SELECT COUNT(*) FROM admin_user") == ["1"]
 
 
-def test_what_fails_leaves_staging_as_it_was(world: World) -> None:
+def test_failure_leaves_staging_unchanged(world: World) -> None:
     before = world.dumped()
     with pytest.raises(InputError, match=r"still contains e-mail addresses.*shop_note\.note \(2 rows\)"):
         world.sync("like: magento\n")
@@ -216,7 +216,7 @@ def test_what_fails_leaves_staging_as_it_was(world: World) -> None:
     assert world.dumped() == before and not {name for name in world.databases() if "__" in name}
 
 
-def test_a_rule_for_what_is_not_there_is_refused_with_its_place(world: World) -> None:
+def test_rule_for_a_missing_table_or_column_is_refused_with_its_location(world: World) -> None:
     text = "tables:\n  customer_entity:\n    columns:\n      email: email\n      fristname: name\n  log: truncate\n"
     with pytest.raises(InputError) as error:
         world.sync(text)

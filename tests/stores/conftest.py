@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A store in a folder, for a real restic: the one that PATH has."""
+"""A backup repository in a directory, used with the real restic from PATH."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ from trivet.node.services.backup.settings import Settings
 
 @pytest.fixture
 def settings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Settings:
-    """A store in a folder, and a node that knows nothing of it yet."""
+    """Settings for an empty repository, with empty caches."""
     assert shutil.which("restic"), "apt-get install restic (bin/test does it)"
     monkeypatch.setattr(module, "CACHE", tmp_path / "cache")
     monkeypatch.setattr(module, "PRUNE_MARKER", tmp_path / "pruning")
     monkeypatch.setattr(stored, "CACHE_DIRECTORY", tmp_path / "known")
-    made = Settings("production", str(tmp_path / "store"), "secret", variables={"PATH": os.environ["PATH"]})
-    Repository(made).ensure()
-    return made
+    result = Settings("production", str(tmp_path / "store"), "secret", variables={"PATH": os.environ["PATH"]})
+    Repository(result).ensure()
+    return result

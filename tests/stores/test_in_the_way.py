@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One odd name, one file that vanishes, one lock that was left: none of them keeps a backup from being made."""
+"""Unusual file names, files that vanish and stale locks do not prevent a backup."""
 
 from __future__ import annotations
 
@@ -42,17 +42,17 @@ def node(shared: Path) -> SimpleNamespace:
 
 
 def held(settings: Settings, host: str = "") -> subprocess.Popen[bytes]:
-    """A restic that has the store for itself."""
+    """Start a restic process and wait until it holds an exclusive lock."""
     environment: Mapping[str, str] = {
         **os.environ,
         "RESTIC_REPOSITORY": settings.repository,
         "RESTIC_PASSWORD": settings.password,
         "RESTIC_CACHE_DIR": f"{settings.repository}-cache",
     }
-    words = ["restic", "prune"]
+    argv = ["restic", "prune"]
     if host:
-        words = ["unshare", "--uts", "sh", "-c", f"hostname {host} && exec restic prune"]
-    process = subprocess.Popen(words, env=environment, stdout=subprocess.DEVNULL)
+        argv = ["unshare", "--uts", "sh", "-c", f"hostname {host} && exec restic prune"]
+    process = subprocess.Popen(argv, env=environment, stdout=subprocess.DEVNULL)
     locks = Path(settings.repository) / "locks"
     while not any("-tmp-" not in path.name for path in locks.iterdir()):
         assert process.poll() is None
@@ -65,7 +65,7 @@ def killed(process: subprocess.Popen[bytes]) -> None:
     process.wait()
 
 
-def test_every_name_is_taken_and_comes_back(settings: Settings, shared: Path) -> None:
+def test_backs_up_and_restores_unusual_names(settings: Settings, shared: Path) -> None:
     for name in NAMES:
         (shared / name).write_text(f"content of {name!r}")
     old = time.time() - 3600
@@ -102,9 +102,9 @@ def test_files_that_vanish_meanwhile_are_no_failure(settings: Settings, shared: 
     assert unread == ()
 
 
-def test_a_file_that_cannot_be_read_is_named_and_costs_itself_alone(settings: Settings, shared: Path) -> None:
+def test_unreadable_file_is_reported_and_skipped(settings: Settings, shared: Path) -> None:
     (shared / "whole").write_text("whole")
-    # Memory at address 0: nobody can read it, not even root.
+    # Not even root can read memory at address 0.
     saved = Repository(settings).upload([str(shared), "/proc/self/mem"], TAGS, allow_unreadable=True)
     assert [item.path for item in saved.unread] == ["/proc/self/mem"]
     assert saved.files == 1
@@ -112,12 +112,12 @@ def test_a_file_that_cannot_be_read_is_named_and_costs_itself_alone(settings: Se
         Repository(settings).upload([str(shared), "/proc/self/mem"], TAGS)
 
 
-def test_a_lock_of_a_dead_process_is_taken_away(settings: Settings, shared: Path) -> None:
+def test_removes_the_lock_of_a_dead_process(settings: Settings, shared: Path) -> None:
     killed(held(settings))
     assert Repository(settings).upload([str(shared)], TAGS).snapshot
 
 
-def test_a_lock_of_another_node_is_waited_for_and_told(
+def test_waits_for_and_reports_the_lock_of_another_node(
     settings: Settings, shared: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     killed(held(settings, "demo-3"))
@@ -131,7 +131,7 @@ def test_a_lock_of_another_node_is_waited_for_and_told(
     assert store.upload([str(shared)], TAGS).snapshot
 
 
-def test_a_node_takes_back_the_lock_that_it_left(settings: Settings) -> None:
+def test_node_removes_its_own_stale_lock(settings: Settings) -> None:
     killed(held(settings))
     module.PRUNE_MARKER.touch()
     Repository(settings).remove_stale_prune_lock()
@@ -140,7 +140,7 @@ def test_a_node_takes_back_the_lock_that_it_left(settings: Settings) -> None:
     assert module.PRUNE_MARKER != PRUNE_MARKER
 
 
-def test_a_damaged_snapshot_ends_no_backup(settings: Settings, shared: Path, tmp_path: Path) -> None:
+def test_damaged_snapshot_does_not_fail_a_backup(settings: Settings, shared: Path, tmp_path: Path) -> None:
     store = Repository(settings)
     first, second = (store.upload([str(shared)], {**TAGS, "backup": name}) for name in ("a", "b"))
     path = next((tmp_path / "store" / "snapshots").glob(f"{first.snapshot}*"))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The kinds of stores that backups go to, each with its real server on this machine: `pytest tests/stores`.
+"""Each kind of backup repository, with a real local server: `pytest tests/stores`.
 
 S3 is served by versitygw, which Go builds once; REST by rclone, SFTP by OpenSSH.
 """
@@ -34,10 +34,10 @@ KEYS = {"AWS_ACCESS_KEY_ID": "trivet", "AWS_SECRET_ACCESS_KEY": "a secret of S3"
 
 @dataclass
 class Served:
-    """A store with its server.
+    """A repository and its server.
 
     Attributes:
-        data: where the server keeps what it has.
+        data: The server's data directory.
     """
 
     settings: Settings
@@ -62,7 +62,7 @@ class Served:
 
 
 def installed(package: str, program: str) -> None:
-    """Have a program of Debian's."""
+    """Install a Debian package unless the program exists."""
     if shutil.which(program) is None:
         command = ["apt-get", "install", "--yes", "--no-install-recommends", package]
         subprocess.run(command, check=True, env=os.environ | {"DEBIAN_FRONTEND": "noninteractive"})
@@ -97,7 +97,7 @@ def rest(folder: Path, port: int) -> dict[str, Any]:
 
 
 def sftp(folder: Path, port: int) -> dict[str, Any]:
-    # OpenSSH's own server, without the way there: that is ssh's business.
+    # OpenSSH's SFTP server, without the SSH transport.
     installed("socat", "socat")
     installed("openssh-sftp-server", SFTP_SERVER)
     return {
@@ -109,7 +109,7 @@ def sftp(folder: Path, port: int) -> dict[str, Any]:
 
 @pytest.fixture(params=[s3, rest, sftp])
 def served(request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Served]:
-    """A store of each kind, empty."""
+    """An empty repository of each kind."""
     installed("restic", "restic")
     monkeypatch.setattr(module, "CACHE", tmp_path / "cache")
     folder = tmp_path / "data"
@@ -120,10 +120,10 @@ def served(request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.M
     kind: Callable[[Path, int], dict[str, Any]] = request.param
     given = kind(folder, port)
     command, environment = given.pop("command"), given.pop("environment", {})
-    made = Served(Settings("production", password=PASSWORD, **given), command, environment, folder, port)
-    made.start()
-    yield made
-    made.stop()
+    server = Served(Settings("production", password=PASSWORD, **given), command, environment, folder, port)
+    server.start()
+    yield server
+    server.stop()
 
 
 def damage(folder: Path) -> None:
@@ -137,7 +137,7 @@ def damage(folder: Path) -> None:
                 stream.write(bytes([byte[0] ^ 1]))
 
 
-def test_a_store_keeps_what_it_gets_and_says_what_is_wrong(served: Served, tmp_path: Path) -> None:
+def test_repository_stores_data_and_reports_errors(served: Served, tmp_path: Path) -> None:
     store = Repository(served.settings)
     assert (store.ensure(), store.ensure()) == (True, False)
     store.save("note.json", "first", {"backup": "a", "part": "manifest"})

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What pruning leaves in a store, with a real restic: the one that PATH has."""
+"""What pruning keeps in a repository, using the real restic from PATH."""
 
 from __future__ import annotations
 
@@ -19,15 +19,15 @@ from trivet.node.services.backup.repository import Repository
 from trivet.node.services.backup.settings import Settings
 
 LATER = 2.1 * DAY
-"""After so long, what a backup left that was broken off goes."""
+"""After this long, the remains of an interrupted backup are pruned."""
 
 
 def backed_up(store: Repository, name: str, days: float) -> Backup:
-    """A whole backup that is proven, as a node makes it."""
+    """Create a complete, verified backup, as a node does."""
     began = time.time() - days * DAY
     database = store.save("database.mbstream", f"rows of {name}", {"backup": name, "part": "database"})
     files = store.save("file", f"files of {name}", {"backup": name, "part": "files"})
-    made = Backup(
+    backup = Backup(
         name,
         "production",
         "n1",
@@ -36,25 +36,25 @@ def backed_up(store: Repository, name: str, days: float) -> Backup:
         Database(database.snapshot, database.bytes, database.added, "10.11"),
         Files(files.snapshot, files.files, files.bytes, files.added, "/srv/shared"),
     )
-    store.save("manifest.json", json.dumps(made.to_dict()), {"backup": name, "part": "manifest"})
-    proof = Verification(at=began + 1000, good=True, seconds=9.0)
-    store.save("proof.json", json.dumps(asdict(proof)), {"backup": name, "part": "proof"})
-    return made
+    store.save("manifest.json", json.dumps(backup.to_dict()), {"backup": name, "part": "manifest"})
+    verification = Verification(at=began + 1000, good=True, seconds=9.0)
+    store.save("proof.json", json.dumps(asdict(verification)), {"backup": name, "part": "proof"})
+    return backup
 
 
 def data(store: Repository) -> list[str]:
-    """Backups whose database and files the store has."""
-    there = {(item.tags["backup"], item.tags["part"]) for item in store.snapshots()}
-    return sorted(name for name, part in there if part == "files" and (name, "database") in there)
+    """Return the backups whose database and files are in the repository."""
+    present = {(item.tags["backup"], item.tags["part"]) for item in store.snapshots()}
+    return sorted(name for name, part in present if part == "files" and (name, "database") in present)
 
 
 def without_cache(tmp_path: Path) -> None:
-    """Have the node be a new one."""
+    """Remove the caches, as on a new node."""
     shutil.rmtree(tmp_path / "cache", ignore_errors=True)
     shutil.rmtree(tmp_path / "known", ignore_errors=True)
 
 
-def test_whole_backups_keep_their_data(settings: Settings) -> None:
+def test_complete_backups_keep_their_data(settings: Settings) -> None:
     store = Repository(settings)
     for name, days in (("a", 6), ("b", 3), ("c", 1)):
         backed_up(store, name, days)
@@ -62,9 +62,7 @@ def test_whole_backups_keep_their_data(settings: Settings) -> None:
     assert data(store) == ["a", "b", "c"]
 
 
-def test_a_manifest_that_does_not_answer_once_costs_nothing(
-    settings: Settings, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_temporarily_unreachable_manifest_loses_no_data(settings: Settings, monkeypatch: pytest.MonkeyPatch) -> None:
     store = Repository(settings)
     for name, days in (("a", 6), ("b", 3), ("c", 1)):
         backed_up(store, name, days)
@@ -82,7 +80,7 @@ def test_a_manifest_that_does_not_answer_once_costs_nothing(
     assert data(store) == ["a", "b", "c"]
 
 
-def test_a_snapshot_that_cannot_be_read_costs_nothing(settings: Settings, tmp_path: Path) -> None:
+def test_unreadable_snapshot_loses_no_data(settings: Settings, tmp_path: Path) -> None:
     store = Repository(settings)
     for name, days in (("a", 6), ("b", 3), ("c", 1)):
         backed_up(store, name, days)
@@ -101,14 +99,14 @@ def test_a_snapshot_that_cannot_be_read_costs_nothing(settings: Settings, tmp_pa
     assert [item.id for item in stored.read_contents(store).backups] == ["a", "b", "c"]
 
 
-def test_what_was_broken_off_goes(settings: Settings) -> None:
+def test_prunes_interrupted_backups(settings: Settings) -> None:
     store = Repository(settings)
     store.save("database.mbstream", "half", {"backup": "x", "part": "database"})
     backed_up(store, "a", 0)
     under_way = store.save("database.mbstream", "half", {"backup": "y", "part": "database"}).snapshot
     make.prune(settings, store, time.time())
     assert tagged(store) == ["a", "x", "y"]
-    # A clock that is days ahead must not cost the backup that is being made.
+    # A clock that is days ahead must not delete the running backup.
     make.prune(settings, store, time.time() + LATER)
     assert tagged(store) == ["a", "y"]
     assert any(item.id.startswith(under_way) for item in store.snapshots())
@@ -118,13 +116,13 @@ def tagged(store: Repository) -> Sequence[str]:
     return sorted({item.tags["backup"] for item in store.snapshots()})
 
 
-def test_a_backup_without_its_data_is_not_listed_as_proven(settings: Settings) -> None:
+def test_backup_without_its_data_is_listed_as_damaged(settings: Settings) -> None:
     store = Repository(settings)
     backed_up(store, "a", 3)
     backed_up(store, "b", 1)
     store.forget([item.id for item in store.snapshots(backup="a", part="database")], prune=True)
-    there = stored.read_contents(store)
-    assert [item.id for item in there.backups] == ["b"]
-    assert there.damaged == {"a": "its database is no longer in the repository"}
+    contents = stored.read_contents(store)
+    assert [item.id for item in contents.backups] == ["b"]
+    assert contents.damaged == {"a": "its database is no longer in the repository"}
     with pytest.raises(AgentError, match="backup a cannot be restored: its database is no longer in the repository"):
         stored.find_backup(store, "a")

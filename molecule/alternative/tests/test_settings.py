@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What was set is what the running daemons have, and the shop is served with the other search engine."""
+"""Non-default settings reach the running daemons, and the shop works with Elasticsearch."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ SET: dict[str, Any] = yaml.safe_load(VARIABLES.read_text(encoding="utf-8"))
 TERMS = terms_of(SET)
 
 
-def test_the_agent_knows_every_setting(nodes: list[Host]) -> None:
+def test_agent_has_every_setting(nodes: list[Host]) -> None:
     config = json.loads(nodes[0].check_output("cat /etc/trivet/node.json"))
     assert config["settings"] == settings_of(TERMS)
 
@@ -34,11 +34,11 @@ def test_the_agent_knows_every_setting(nodes: list[Host]) -> None:
 def test_every_backend_finds_its_servers(nodes: list[Host], lab: LabState) -> None:
     states = json.loads(nodes[0].check_output("trivet-agent proxy states"))["servers"]
     up = {item["backend"] for item in states if item["server"] == lab.nodes[0].name and item["state"] == "UP"}
-    # One node has no replica of Redis: its primary answers in its stead.
+    # A single node has no Redis replica; the primary serves those requests.
     assert up == {name for name in for_roles(TERMS)["backends"] if not name.endswith("_replica")}
 
 
-def test_the_firewall_opens_the_ports_that_were_set(nodes: list[Host]) -> None:
+def test_firewall_opens_the_configured_ports(nodes: list[Host]) -> None:
     rules = nodes[0].check_output("nft list chain inet trivet input")
     line = next(line for line in rules.splitlines() if "@nodes tcp dport" in line)
     assert numbers(re.findall(r"[\d-]+", line.partition("{")[2].partition("}")[0])) == numbers(
@@ -47,12 +47,12 @@ def test_the_firewall_opens_the_ports_that_were_set(nodes: list[Host]) -> None:
 
 
 def numbers(spans: Iterable[str]) -> set[int]:
-    """Every port of ports and ranges: nftables makes one range of neighbours."""
+    """Expand ports and port ranges. nftables merges adjacent ports into a range."""
     ends = [[int(end) for end in span.split("-")] for span in spans]
     return {port for pair in ends for port in range(pair[0], pair[-1] + 1)}
 
 
-def test_the_volume_the_mount_and_the_brick_are_where_they_were_told(nodes: list[Host]) -> None:
+def test_volume_mount_and_brick_use_the_configured_paths(nodes: list[Host]) -> None:
     node = nodes[0]
     assert node.check_output(f"findmnt --noheadings --output FSTYPE {SET['files_mount']}") == "fuse.glusterfs"
     assert f":{SET['files_brick']}" in node.check_output(f"gluster volume info {SET['files_volume']}")
@@ -60,7 +60,7 @@ def test_the_volume_the_mount_and_the_brick_are_where_they_were_told(nodes: list
     assert not node.file("/srv/shared").exists and not node.file("/srv/glusterfs").exists
 
 
-def test_the_verdict_is_healthy(lab: LabState) -> None:
+def test_status_is_healthy(lab: LabState) -> None:
     result = subprocess.run(["trivet", "status", lab.name, "--json"], capture_output=True, text=True, timeout=90)
     assert result.returncode == 0, json.loads(result.stdout)["findings"]
 
@@ -78,11 +78,11 @@ def test_mariadb_has_its_settings(nodes: list[Host], variable: str, value: str) 
     assert row.split() == [variable, value]
 
 
-def test_redis_evicts_as_it_was_told(nodes: list[Host]) -> None:
+def test_redis_uses_the_configured_eviction_policy(nodes: list[Host]) -> None:
     script = 'import json; print(json.load(open("/etc/trivet/node.json"))["redis_password"])'
-    asked = f"redis-cli -p {SET['redis_cache_port']} CONFIG GET maxmemory-policy"
-    said = nodes[0].check_output(f"REDISCLI_AUTH=$(python3 -c '{script}') {asked}")
-    assert said.split() == ["maxmemory-policy", "volatile-lfu"]
+    command = f"redis-cli -p {SET['redis_cache_port']} CONFIG GET maxmemory-policy"
+    output = nodes[0].check_output(f"REDISCLI_AUTH=$(python3 -c '{script}') {command}")
+    assert output.split() == ["maxmemory-policy", "volatile-lfu"]
 
 
 def test_php_children_are_static(nodes: list[Host]) -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Each service used for real, from another node than the one that was told."""
+"""Write to each service on one node and read the result on another."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ pytestmark = pytest.mark.core
 
 
 def sql(node: Host, statement: str, port: int | None = None) -> list[str]:
-    """Rows of a statement on the node's own mariadbd, as its administrator over the socket."""
+    """Run a statement as administrator on the node's local MariaDB and return the rows."""
     command = f"mariadb -N -B -e {shlex.quote(statement)}"
     return node.check_output(command).splitlines()
 
@@ -45,7 +45,7 @@ def search(node: Host, address: str, method: str, path: str, body: str = "") -> 
     return json.loads(output)
 
 
-def test_a_row_written_on_one_node_is_read_on_the_others_and_ids_step_by_three(nodes: list[Host]) -> None:
+def test_rows_replicate_and_ids_increase_by_three(nodes: list[Host]) -> None:
     name = "t" + uuid.uuid4().hex[:12]
     sql(
         nodes[0],
@@ -59,7 +59,7 @@ def test_a_row_written_on_one_node_is_read_on_the_others_and_ids_step_by_three(n
         assert seen[0] == seen[1] == seen[2]
         ids = [int(row) for row in seen[0]]
         assert len(ids) == 6
-        # Each node has its own remainder by three, and its ids step by three.
+        # Each node has its own auto-increment offset, and the increment is 3.
         by_remainder = [[number for number in ids if number % 3 == remainder] for remainder in range(3)]
         assert all(len(numbers) == 2 and (numbers[1] - numbers[0]) % 3 == 0 for numbers in by_remainder)
     finally:
@@ -81,24 +81,24 @@ def test_a_document_indexed_on_one_node_is_found_on_another(nodes: list[Host], l
     first, third = lab.nodes[0].address, lab.nodes[2].address
     try:
         search(nodes[0], first, "PUT", f"/{index}/_doc/1?refresh=true", json.dumps({"said": word}))
-        found = search(nodes[2], third, "GET", f"/{index}/_search?q=said:{word}")
-        assert found["hits"]["total"]["value"] == 1  # type: ignore[index]
+        response = search(nodes[2], third, "GET", f"/{index}/_search?q=said:{word}")
+        assert response["hits"]["total"]["value"] == 1  # type: ignore[index]
     finally:
         search(nodes[0], first, "DELETE", f"/{index}")
 
 
 def test_a_file_written_on_one_node_is_read_on_the_others(nodes: list[Host]) -> None:
-    name, words = f"/srv/shared/var/t-{uuid.uuid4().hex}", uuid.uuid4().hex
-    nodes[0].check_output(f"echo {words} > {name}")
+    name, content = f"/srv/shared/var/t-{uuid.uuid4().hex}", uuid.uuid4().hex
+    nodes[0].check_output(f"echo {content} > {name}")
     try:
         for node in nodes[1:]:
-            assert node.check_output(f"cat {name}") == words
+            assert node.check_output(f"cat {name}") == content
     finally:
         nodes[0].check_output(f"rm -f {name}")
 
 
 def test_a_file_that_was_just_replaced_is_read_on_the_others(nodes: list[Host]) -> None:
-    """A rollback replaces env.php between two looks of each node, which are less than a second apart."""
+    """A rollback replaces env.php between two reads by each node that are less than a second apart."""
     name = f"/srv/shared/var/t-{uuid.uuid4().hex}"
     nodes[0].check_output(f"echo first > {name}")
     try:
@@ -124,7 +124,7 @@ def test_a_session_begun_on_one_address_is_continued_on_another(lab: LabState) -
         assert sku in answer.read().decode()
 
 
-def test_every_gateway_address_is_at_home(nodes: list[Host], lab: LabState) -> None:
+def test_every_gateway_address_is_on_its_home_node(nodes: list[Host], lab: LabState) -> None:
     for number, node in enumerate(nodes):
         held = json.loads(node.check_output("trivet-agent gateway held"))["held"]
         assert held == [lab.gateways[number]]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Bad input: one clear error, and nothing touched."""
+"""Invalid input gives one clear error and changes nothing."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def journals(lab: LabState) -> int:
 
 
 def inventory(tmp_path: Path, **changes: object) -> Path:
-    """A copy of the production inventory with changes to host production-2 or to all."""
+    """Write a production-like inventory with changes to host production-2 or to all hosts."""
     data = {
         "all": {
             "vars": {
@@ -78,8 +78,8 @@ def test_bad_inventories(tmp_path: Path, changes: dict[str, object], words: str)
     assert words in " ".join(result.stderr.split())
 
 
-def test_an_unknown_environment_lists_those_that_there_are() -> None:
-    # To a monitor it is unknown (3), to any other command bad input (2).
+def test_unknown_environment_lists_the_known_ones() -> None:
+    # `status` exits with 3 (unknown) for monitoring systems; other commands exit with 2 (invalid input).
     assert trivet("status", "nowhere").returncode == 3
     result = trivet("converge", "nowhere")
     assert result.returncode == 2
@@ -87,7 +87,7 @@ def test_an_unknown_environment_lists_those_that_there_are() -> None:
     assert "production" in result.stderr
 
 
-def test_an_unknown_size(lab: LabState) -> None:
+def test_refuses_an_unknown_size(lab: LabState) -> None:
     before = journals(lab)
     result = trivet("upscale", lab.name, "--size", "7", "--yes")
     assert result.returncode == 2
@@ -95,8 +95,8 @@ def test_an_unknown_size(lab: LabState) -> None:
     assert journals(lab) == before
 
 
-def test_a_size_that_is_too_small(lab: LabState, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    # The same lab as another machine would have it, where size 6 is a quarter of the table's.
+def test_refuses_a_size_that_is_too_small(lab: LabState, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    # The same lab on a smaller machine, where sizes are scaled to a quarter.
     shutil.copytree(lab.directory, tmp_path / lab.name)
     state = json.loads((tmp_path / lab.name / "lab.json").read_text())
     (tmp_path / lab.name / "lab.json").write_text(json.dumps({**state, "scale": 0.25}))
@@ -109,7 +109,7 @@ def test_a_size_that_is_too_small(lab: LabState, tmp_path: Path, monkeypatch: py
 
 
 def test_unreachable_nodes_are_named_and_nothing_is_touched(lab: LabState, tmp_path: Path) -> None:
-    # Free addresses of the lab's own network: nothing that a test sends leaves this machine.
+    # Unused addresses in the lab's network, so that no traffic leaves this machine.
     prefix = lab.address(0).removesuffix(".0")
     result = trivet("converge", str(inventory(tmp_path, prefix=prefix)))
     assert result.returncode == 2
@@ -118,7 +118,7 @@ def test_unreachable_nodes_are_named_and_nothing_is_touched(lab: LabState, tmp_p
 
 
 def test_a_missing_secret_is_named(lab: LabState, tmp_path: Path) -> None:
-    # The lab's inventory with a vault file that lacks a secret, in another folder: the lab's own is not touched.
+    # Use a copy of the lab's inventory whose vault file lacks a secret.
     copy = tmp_path / "inventory"
     shutil.copytree(lab.inventory, copy)
     (copy / "group_vars/all/secrets.yml").write_text("---\ntrivet_secrets: {redis_password: x}\n")
@@ -133,8 +133,8 @@ def test_a_missing_secret_is_named(lab: LabState, tmp_path: Path) -> None:
     assert "trivet_secrets." in result.stderr and "is missing" in " ".join(result.stderr.split())
 
 
-def test_status_is_json_for_programs(lab: LabState) -> None:
+def test_status_prints_json(lab: LabState) -> None:
     result = trivet("status", lab.name, "--json")
-    verdict = json.loads(result.stdout)
+    report = json.loads(result.stdout)
     assert result.returncode == 0, result.stdout
-    assert verdict["state"] == "healthy"
+    assert report["state"] == "healthy"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A node loses its power: the shop goes on, status says which and why, and the node comes back by itself."""
+"""After a node loses power, the shop stays up, status names the node, and the node rejoins automatically."""
 
 from __future__ import annotations
 
@@ -42,18 +42,18 @@ def wait_until(done, seconds: float) -> bool:  # type: ignore[no-untyped-def]
     return False
 
 
-def test_a_lost_node_is_missed_by_nobody_and_rejoins_by_ist(nodes: list[Host], lab: LabState) -> None:
+def test_shop_survives_a_lost_node_which_rejoins_by_ist(nodes: list[Host], lab: LabState) -> None:
     lost = lab.nodes[1]
     subprocess.run(["incus", "stop", "--force", lost.name], check=True, timeout=60)
     try:
         assert wait_until(lambda: all(answers(address) for address in lab.gateways), 15)
-        # A second look after the failover, on all three addresses.
+        # Check all three addresses again after the failover.
         assert all(answers(address) for address in lab.gateways)
-        # Something to catch up with: without it a member rejoins by no transfer at all.
+        # Without missed writes, a member rejoins with no state transfer.
         nodes[0].check_output(f"mariadb -e {shlex.quote(WRITTEN_MEANWHILE)}")
-        code, verdict = status(lab)
+        code, report = status(lab)
         assert code == 2
-        assert lost.name in json.dumps(verdict["findings"])
+        assert lost.name in json.dumps(report["findings"])
         refused = subprocess.run(
             ["trivet", "upscale", lab.name, "--size", "12", "--yes"], capture_output=True, text=True, timeout=120
         )
@@ -64,8 +64,8 @@ def test_a_lost_node_is_missed_by_nobody_and_rejoins_by_ist(nodes: list[Host], l
     assert wait_until(lambda: status(lab)[0] == 0, BACK_SECONDS), status(lab)[1]
     assert nodes[1].check_output("mariadb -N -B -e 'SELECT COUNT(*) FROM missed.row_'") == "2"
     nodes[0].check_output("mariadb -e 'DROP DATABASE missed'")
-    # MariaDB's own script says which transfer it was; "SST received" is logged in both cases. It says so through a
-    # process that may have ended before journald asks for its unit: the whole journal of this start is read.
+    # Only MariaDB's transfer script logs the kind of transfer ("SST received" appears in both cases). Its process
+    # may exit before journald resolves its unit, so read the whole journal of this boot.
     journal = nodes[1].check_output("journalctl -b --no-pager")
     assert "mariabackup IST completed on joiner" in journal
     assert "mariabackup SST completed on joiner" not in journal

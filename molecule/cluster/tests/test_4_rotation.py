@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The product: all three nodes become larger under load, and no request fails."""
+"""Upscale all three nodes under load without a failed request."""
 
 from __future__ import annotations
 
@@ -22,14 +22,14 @@ LEAST_REQUESTS = 140 * RATE
 
 
 def served(node: Host, address: str) -> str:
-    """Fingerprint and end of the certificate that a node shows at an address."""
-    asked = f"openssl s_client -connect {address}:443 </dev/null 2>/dev/null"
-    return node.check_output(f"{asked} | openssl x509 -noout -fingerprint -enddate")
+    """Return the fingerprint and expiry date of the certificate served at an address."""
+    connect = f"openssl s_client -connect {address}:443 </dev/null 2>/dev/null"
+    return node.check_output(f"{connect} | openssl x509 -noout -fingerprint -enddate")
 
 
 @pytest.fixture
 def ending(lab: LabState, nodes: list[Host]) -> str:
-    """The certificate of all nodes, made to end tomorrow."""
+    """Install a certificate that expires tomorrow on all nodes."""
     new = "openssl req -x509 -newkey rsa:2048 -nodes -days 1 -subj /CN=shop.example -keyout /dev/stdout"
     pem = nodes[0].check_output(f"{new} 2>/dev/null")
     for node in nodes:
@@ -39,7 +39,7 @@ def ending(lab: LabState, nodes: list[Host]) -> str:
 
 def test_upscale_under_load(lab: LabState, nodes: list[Host], ending: str, tmp_path: Path) -> None:
     environment = Environment.load(lab.name)
-    report, rotation = measured(
+    report, rollout = measured(
         environment.description, RATE, lambda listener: environment.upscale("12", listener=listener), listener=print
     )
     (state_directory() / lab.name / "rotation-report.json").write_text(json.dumps(report.to_json()))
@@ -48,26 +48,26 @@ def test_upscale_under_load(lab: LabState, nodes: list[Host], ending: str, tmp_p
     assert report.orders.acknowledged > 0
     assert report.orders.found == report.orders.acknowledged
     assert report.orders.verified
-    assert sorted({time.node for time in rotation.times}) == sorted(node.name for node in lab.nodes)
+    assert sorted({time.node for time in rollout.times}) == sorted(node.name for node in lab.nodes)
     target = LabState.load(lab.name).node_size("12")
     assert {(node.cpus, node.memory_mib) for node in Lab(lab.name).status().nodes} == {(target.cpus, target.memory_mib)}
-    assert [line["kind"] for line in rotation.lines][-2:] == ["snapshot", "done"]
+    assert [line["kind"] for line in rollout.lines][-2:] == ["snapshot", "done"]
     renewed = {served(nodes[0], node.address) for node in lab.nodes}
     assert len(renewed) == 1 and ending not in renewed
-    # An earlier lab of this name may have left reports of its own.
+    # An earlier lab with this name may have left reports.
     newest = max(reports_directory(lab.name).glob("*-resize.json"), key=lambda path: path.stat().st_mtime)
-    shown = json.loads(newest.read_text())
-    assert shown["ok"] is True, shown
+    saved = json.loads(newest.read_text())
+    assert saved["ok"] is True, saved
 
 
-def test_nothing_of_their_start_is_left_on_the_search_engines(nodes: list[Host], lab: LabState) -> None:
+def test_search_engines_keep_no_startup_settings(nodes: list[Host], lab: LabState) -> None:
     for node in nodes:
-        # Each began its start with a low priority.
+        # Each engine starts with a low priority.
         started = node.check_output("systemctl show --property MainPID --value opensearch")
         threads = node.check_output(f"ps -L -o ni= -p {started}").split()
         assert set(threads) == {"0"}
         assert not node.file("/run/systemd/system/opensearch.service.d/trivet-begun.conf").exists
-    # The index of the searches that warm an engine.
+    # The warm-up index must be gone.
     indices = nodes[0].check_output(
         f"curl -sf 'http://{lab.nodes[0].address}:9200/_cat/indices?h=index&expand_wildcards=all'"
     )

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The shop goes live as a release under load, with and without a change of the schema; broken ones; the way back."""
+"""Deploys under load with and without schema changes, failing deploys, and rollbacks."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from trivet.model import Environment
 from trivet.node.specs.debian import Release
 
 LONGEST_MS = 2000.0
-"""Of one request where nobody is held. How much slower the others are is a figure (docs/promises.md) and no test."""
+"""Maximum latency of a request if there is no hold. The typical slowdown is only measured (docs/promises.md)."""
 SCHEMA = "        4 => 'CREATE INDEX"
 NEXT_STEP = "        6 => 'ALTER TABLE store_order ADD COLUMN IF NOT EXISTS remark VARCHAR(32) NULL',\n"
 
@@ -36,7 +36,7 @@ def environment(lab: LabState) -> Environment:
 def test_the_first_release_takes_over_under_load(
     environment: Environment, shop: Path, nodes: list[Host], release: Release
 ) -> None:
-    """From the inventory's own pool, whose schema it brings up to date."""
+    """The release replaces the inventory's PHP-FPM pool and upgrades its schema."""
     _, done = under_load(environment, shop, "first")
     assert serving(nodes) == {done.plan.instance}
     assert len(answered(nodes)) == 1
@@ -46,7 +46,7 @@ def test_the_first_release_takes_over_under_load(
 
 
 @pytest.mark.piece(number=1)
-def test_a_release_without_a_schema_change_holds_nobody(
+def test_release_without_a_schema_change_holds_no_requests(
     environment: Environment, shop: Path, nodes: list[Host]
 ) -> None:
     page = shop / "templates" / "home.phtml"
@@ -61,9 +61,7 @@ def test_a_release_without_a_schema_change_holds_nobody(
 
 
 @pytest.mark.piece(number=1)
-def test_one_with_a_schema_change_holds_and_loses_nobody(
-    environment: Environment, shop: Path, nodes: list[Host]
-) -> None:
+def test_schema_change_holds_requests_and_loses_none(environment: Environment, shop: Path, nodes: list[Host]) -> None:
     edit(shop / "src" / "Setup" / "Schema.php", SCHEMA, NEXT_STEP + SCHEMA)
     report, done = under_load(environment, shop, "schema")
     assert done.held_seconds is not None
@@ -85,7 +83,7 @@ def test_one_with_a_schema_change_holds_and_loses_nobody(
         ("pub/health_check.php", "declare(strict_types=1);", "http_response_code(500); exit;", "/health_check.php"),
     ],
 )
-def test_a_broken_release_leaves_the_shop_as_it_was(
+def test_broken_release_leaves_the_shop_unchanged(
     environment: Environment, shop: Path, nodes: list[Host], tmp_path: Path,
     file: str, before: str, after: str, words: str,
 ) -> None:  # fmt: skip
@@ -99,7 +97,7 @@ def test_a_broken_release_leaves_the_shop_as_it_was(
 
 
 @pytest.mark.long
-def test_the_way_back_under_load(environment: Environment, nodes: list[Host]) -> None:
+def test_rollback_under_load(environment: Environment, nodes: list[Host]) -> None:
     was = serving(nodes)
 
     def work(heard: Callable[[Any], None]) -> DeployReport:
@@ -114,7 +112,7 @@ def test_the_way_back_under_load(environment: Environment, nodes: list[Host]) ->
 
 
 @pytest.mark.long
-def test_a_failed_post_deploy_hook_is_told_and_the_release_is_live(
+def test_failed_post_deploy_hook_is_reported_and_the_release_is_active(
     environment: Environment, shop: Path, nodes: list[Host], tmp_path: Path
 ) -> None:
     was = serving(nodes)
@@ -146,10 +144,10 @@ echo 'prices of release ONE; the shop is ', $health === false ? 'away' : 'there'
 
 
 @pytest.mark.long
-def test_a_project_of_two_applications_goes_live_as_one(
+def test_two_applications_are_deployed_together(
     environment: Environment, shop: Path, nodes: list[Host], tmp_path: Path, release: Release
 ) -> None:
-    """The second one answers below a path, finds the first one, and leaves with it when the change is taken back."""
+    """The second application serves a path prefix, reaches the first one, and is removed by a rollback."""
     (was,) = serving(nodes)
     both = Path(shutil.copytree(shop, tmp_path / "both"))
     (both / "prices" / "pub").mkdir(parents=True)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A deploy hook that closes the shop, rewrites its settings and makes its static content: no customer notices."""
+"""A deploy hook that enables maintenance mode, rewrites settings and builds static content fails no request."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def environment(lab: LabState) -> Environment:
 
 @pytest.fixture(scope="module")
 def rude(shop: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The shop as a Magento, whose pages are closed while the flag is there."""
+    """The demo shop, changed to return 503 while the maintenance flag exists, as Magento does."""
     folder = Path(shutil.copytree(shop, tmp_path_factory.mktemp("rude") / "shop"))
     shutil.copytree(RUDE, folder, dirs_exist_ok=True)
     for page in ("index.php", "health_check.php"):
@@ -47,7 +47,7 @@ def rude(shop: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture
 def fails_at(nodes: list[Host]) -> Iterator[Host]:
-    """The first node, on which a test says where the hook fails."""
+    """The first node, on which a test selects the hook step that fails."""
     yield nodes[0]
     nodes[0].check_output(f"rm -f {FAILS_AT}")
 
@@ -58,8 +58,8 @@ def page(node: Host, path: str) -> str:
     )
 
 
-def is_open(nodes: list[Host]) -> None:
-    """Pages are there, crons run, and the hook left neither a flag nor a file of root's."""
+def assert_shop_is_open(nodes: list[Host]) -> None:
+    """Assert that pages load, crons run, and the hook left no flag and no file owned by root."""
     for node in nodes:
         assert [page(node, path) for path in ("/", "/health_check.php")] == ["200", "200"]
         assert "cron" not in node.check_output(
@@ -77,11 +77,11 @@ def static(nodes: list[Host]) -> set[str]:
 
 
 @pytest.mark.piece(number=2)
-def test_it_goes_live_and_no_request_fails(environment: Environment, rude: Path, nodes: list[Host]) -> None:
+def test_deploy_fails_no_request(environment: Environment, rude: Path, nodes: list[Host]) -> None:
     _, done = under_load(environment, rude, "rude")
     assert serving(nodes) == {done.plan.instance}
     assert len(static(nodes)) == 1
-    is_open(nodes)
+    assert_shop_is_open(nodes)
     leaves_nothing(nodes)
 
 
@@ -100,23 +100,23 @@ def test_a_new_column_needs_neither_upgrade_nor_static_content(
     assert "extend" in done.steps and "hold" not in done.steps
     assert all(map(orders_have_note, nodes))
     assert (static(nodes), nodes[0].check_output(f"cat {SHARED}/var/upgraded")) == before
-    is_open(nodes)
+    assert_shop_is_open(nodes)
     leaves_nothing(nodes)
 
 
 @pytest.mark.piece(number=2)
 @LONG
-def test_a_column_goes_while_requests_wait(environment: Environment, rude: Path, nodes: list[Host]) -> None:
-    """That is told before. The hook also makes a store, for which the static content is made anew."""
-    before, told = static(nodes), []
+def test_dropping_a_column_holds_requests(environment: Environment, rude: Path, nodes: list[Host]) -> None:
+    """The hold is announced first. The hook also creates a store, so static content is regenerated."""
+    before, messages = static(nodes), []
     nodes[0].check_output(f"mv {SHARED}/var/wants-note {SHARED}/var/wants-store")
-    done = deploy(environment, rude, lambda event: told.append(getattr(event, "text", "")))
+    done = deploy(environment, rude, lambda event: messages.append(getattr(event, "text", "")))
     nodes[0].check_output(f"rm {SHARED}/var/wants-store")
-    decided = told.index("requests are held during the hook: store_order changes or drops the column note")
-    assert told[decided + 1].startswith("expect requests to be held for about")
+    decided = messages.index("requests are held during the hook: store_order changes or drops the column note")
+    assert messages[decided + 1].startswith("expect requests to be held for about")
     assert "hold" in done.steps and not any(map(orders_have_note, nodes))
     assert len(static(nodes)) == 1 and static(nodes) != before
-    is_open(nodes)
+    assert_shop_is_open(nodes)
 
 
 @pytest.mark.piece(number=2)
@@ -124,7 +124,7 @@ def test_a_column_goes_while_requests_wait(environment: Environment, rude: Path,
     "step",
     ["static", "cleaned", *(pytest.param(step, marks=LONG) for step in ("closed", "crons", "settings", "schema"))],
 )
-def test_one_that_fails_leaves_the_shop_open(
+def test_failed_hook_leaves_the_shop_open(
     environment: Environment, rude: Path, nodes: list[Host], fails_at: Host, step: str
 ) -> None:
     was = serving(nodes), static(nodes)
@@ -135,12 +135,12 @@ def test_one_that_fails_leaves_the_shop_open(
         deploy(environment, rude)
     fails_at.check_output(f"rm {FAILS_AT}")
     assert (serving(nodes), static(nodes)) == was
-    is_open(nodes)
+    assert_shop_is_open(nodes)
     leaves_nothing(nodes)
 
 
-def test_the_next_one_goes_live_and_comes_back(environment: Environment, rude: Path, nodes: list[Host]) -> None:
-    """Each release has the static content that was made for it."""
+def test_next_deploy_and_its_rollback_succeed(environment: Environment, rude: Path, nodes: list[Host]) -> None:
+    """Each release serves its own static content."""
     before = static(nodes)
     edit(rude / "templates" / "home.phtml", "<", "<!-- rude --><")
     _, done = under_load(environment, rude, "rude-again")
@@ -149,5 +149,5 @@ def test_the_next_one_goes_live_and_comes_back(environment: Environment, rude: P
     with Deploys(environment, print) as deploys:
         deploys.rollback()
     assert static(nodes) == before
-    is_open(nodes)
+    assert_shop_is_open(nodes)
     leaves_nothing(nodes)

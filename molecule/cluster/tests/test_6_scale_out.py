@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A web node comes and goes under load, and no request fails."""
+"""Add and remove a web node under load without a failed request."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ LEAST_REQUESTS = 1000
 
 
 def requests_of(node: Host) -> int:
-    """Requests that nginx of a node has answered since its start, other than the checks of the proxies."""
+    """Count the requests in a node's nginx log, excluding HAProxy's health checks."""
     log = node.check_output("cat /var/log/nginx/access.log")
     return sum("/health_check.php" not in line for line in log.splitlines())
 
@@ -81,7 +81,7 @@ def _services(nodes: list[Host], web: Node) -> dict[str, bool]:
 
 
 def _await_requests(nodes: list[Host], web: Node) -> int:
-    """Requests of customers that the web node has answered; its log is written every five seconds."""
+    """Count the client requests that the web node served. Its log is flushed every five seconds."""
     host = _host(nodes, web)
     host.check_output("sleep 10")
     return requests_of(host)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Backups under load: nobody waits, each is proven, a damaged one is found out, and any moment comes back."""
+"""Backups under load: verification, detection of damage, and point-in-time restore."""
 
 from __future__ import annotations
 
@@ -33,8 +33,8 @@ def environment(lab: LabState) -> Environment:
 
 
 @pytest.fixture(scope="module")
-def made(lab: LabState) -> Backup:
-    """A backup that was made while customers bought."""
+def created(lab: LabState) -> Backup:
+    """A backup that was created while clients placed orders."""
     environment = load_environment(lab.name)
     report, backup = measured(
         environment,
@@ -51,8 +51,8 @@ def made(lab: LabState) -> Backup:
 
 
 @pytest.fixture
-def damaged(lab: LabState, made: Backup) -> Iterator[None]:
-    """One byte in the middle of each large file is another, for a time: those that have data, and no manifest."""
+def damaged(lab: LabState, created: Backup) -> Iterator[None]:
+    """Temporarily flip one byte in each large file. Those contain data, but no manifest."""
     store = Path(os.environ.get("TRIVET_LABS", "/var/lib/trivet/labs")) / f"backups-of-{lab.name}" / "store" / "data"
     content = {
         path: path.read_bytes() for path in store.rglob("*") if path.is_file() and path.stat().st_size > LARGE_BYTES
@@ -69,29 +69,27 @@ def sql(node: Host, statement: str) -> str:
     return node.check_output(f'mariadb --skip-column-names --execute "{statement}"').strip()
 
 
-def test_a_backup_knows_its_rows_to_the_moment(made: Backup, nodes: list[Host]) -> None:
-    assert made.database.exact
-    assert made.database.counts["store.store_product"] > 0
+def test_backup_has_exact_row_counts(created: Backup, nodes: list[Host]) -> None:
+    assert created.database.exact
+    assert created.database.counts["store.store_product"] > 0
     for node in nodes:
         assert sql(node, "SELECT @@global.wsrep_desync") == "0"
         assert json.loads(node.check_output("trivet-agent flags list"))["flags"] == []
 
 
-def test_a_damaged_store_fails_the_proof(environment: Environment, damaged: None) -> None:
+def test_damaged_repository_fails_verification(environment: Environment, damaged: None) -> None:
     _, proof = verify_backup(environment, "", print)
     assert not proof.good
     assert proof.problems
 
 
-def test_a_whole_one_passes_it(environment: Environment, made: Backup) -> None:
-    backup, proof = verify_backup(environment, made.id, print)
-    assert (backup.id, proof.problems, proof.good) == (made.id, (), True)
+def test_intact_repository_passes_verification(environment: Environment, created: Backup) -> None:
+    backup, proof = verify_backup(environment, created.id, print)
+    assert (backup.id, proof.problems, proof.good) == (created.id, (), True)
     assert "health_check.php" in proof.page
 
 
-def test_rows_that_were_deleted_come_back_as_of_a_moment(
-    environment: Environment, made: Backup, nodes: list[Host]
-) -> None:
+def test_restores_deleted_rows_to_a_point_in_time(environment: Environment, created: Backup, nodes: list[Host]) -> None:
     sql(nodes[0], "CREATE TABLE store.keepsake AS SELECT seq AS id FROM store.seq_1_to_500")
     sql(nodes[0], "ALTER TABLE store.keepsake ADD PRIMARY KEY (id)")
     time.sleep(2)
@@ -100,10 +98,10 @@ def test_rows_that_were_deleted_come_back_as_of_a_moment(
     sql(nodes[0], "DELETE FROM store.keepsake WHERE id > 10")
     until = time.monotonic() + LOG_SECONDS
     while not _shipped(nodes, moment):
-        assert time.monotonic() < until, "no binary log has reached the store"
+        assert time.monotonic() < until, "no binary log was uploaded"
         time.sleep(2)
-    wish = RestoreTarget(RestoreScope.BESIDE, made.id, moment, "store", ("keepsake",), into="store_before")
-    report = Restore(environment, plan(environment, wish), print).apply()
+    target = RestoreTarget(RestoreScope.BESIDE, created.id, moment, "store", ("keepsake",), into="store_before")
+    report = Restore(environment, plan(environment, target), print).apply()
     assert report.result["rows"]["keepsake"] == 500
     assert sql(nodes[0], "SELECT COUNT(*) FROM store_before.keepsake") == "500"
     assert sql(nodes[0], "SELECT COUNT(*) FROM store.keepsake") == "10"

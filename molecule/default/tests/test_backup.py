@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Backups that cannot be made or read: each is told, the older ones stay, and the next one is good."""
+"""Backup failures are reported, older backups are kept, and the next backup succeeds."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ SETTINGS = "/etc/trivet/backup.json"
 LARGE_BYTES = 500_000
 SMALL = "/var/lib/trivet/small"
 SLOW, SLOWER = {"database_mib": 400}, {"database_mib": 10}
-"""Forty files of the database a second, and one: it is not made before somebody breaks it off."""
+"""About 40 database files per second, and one per second: slow enough to interrupt the backup."""
 PROMPT_SECONDS = 60
 CHANGE = f"""
 import json, sys
@@ -42,7 +42,7 @@ json.dump(settings | json.loads(sys.argv[1]), open(path, "w"))
 
 
 class Backups:
-    """Those of the lab."""
+    """The lab's backups."""
 
     def __init__(self, lab: LabState, node: Host) -> None:
         self.environment = load_environment(lab.name)
@@ -50,7 +50,7 @@ class Backups:
         self.repository = json.loads(node.check_output(f"cat {SETTINGS}"))["repository"]
 
     def create(self) -> Backup:
-        """Make one, once that is over which a new store gets by itself."""
+        """Create a backup, waiting for any running one, such as the automatic first backup."""
         until = time.monotonic() + SECONDS
         while True:
             try:
@@ -61,35 +61,35 @@ class Backups:
             time.sleep(2)
 
     def begin(self, *words: str) -> subprocess.Popen[bytes]:
-        """A runner of its own, which has come so far that a backup is being made."""
+        """Start `trivet backup create` in a subprocess and wait until the backup is running."""
         runner = subprocess.Popen(["trivet", "backup", "create", self.environment.label, *words])
         self.wait(lambda: runner.poll() is not None or self.working())
         assert runner.poll() is None, "the runner ended before the backup began"
         return runner
 
     def agent(self, words: str, ahead: str = "+0") -> dict[str, Any]:
-        """What the node's agent answers, by a clock that is ahead."""
-        found: dict[str, Any] = json.loads(self.node.check_output(f"faketime -f {ahead} trivet-agent {words}"))
-        return found
+        """Run an agent command with the clock shifted by ``ahead`` and return its response."""
+        response: dict[str, Any] = json.loads(self.node.check_output(f"faketime -f {ahead} trivet-agent {words}"))
+        return response
 
     def ids(self) -> set[str]:
         return {item["id"] for item in self.agent("backup list")["backups"]}
 
-    def told(self, ahead: str = "+0") -> str:
+    def messages(self, ahead: str = "+0") -> str:
         return " ".join(self.agent("backup list", ahead)["told"])
 
     def working(self) -> bool:
-        return "started a backup" in self.told()
+        return "started a backup" in self.messages()
 
     def fit(self) -> bool:
-        # testinfra's word for a node that SSH does not reach.
+        # testinfra raises this if SSH cannot reach the node.
         with suppress(RuntimeError):
             result = self.node.run("trivet-agent backup fit")
             return result.succeeded and json.loads(result.stdout)["why"] is None
         return False
 
     def free(self) -> None:
-        """Take back the lease of a runner that is dead; it would end after 90 s."""
+        """Release the lease of a killed runner, which would otherwise expire after 90 s."""
         if lease := self.agent("lease show")["lease"]:
             self.agent(f"lease release --owner {lease['owner']}")
 
@@ -101,7 +101,7 @@ class Backups:
 
     @contextmanager
     def settings(self, **changed: Any) -> Iterator[None]:
-        """Have other settings on the node for a time."""
+        """Temporarily change the node's backup settings."""
         before = self._set(changed)
         try:
             yield
@@ -109,17 +109,17 @@ class Backups:
             self._set(before)
 
     def _set(self, values: dict[str, Any]) -> dict[str, Any]:
-        found: dict[str, Any] = json.loads(self.node.check_output("python3 -c %s %s", CHANGE, json.dumps(values)))
-        return found
+        response: dict[str, Any] = json.loads(self.node.check_output("python3 -c %s %s", CHANGE, json.dumps(values)))
+        return response
 
 
 @pytest.fixture(scope="module")
 def backups(lab: LabState, nodes: list[Host]) -> Backups:
-    """The first one is made by itself; it is listed shortly before its node is through with it."""
-    made = Backups(lab, nodes[0])
-    made.node.check_output("apt-get install --quiet=2 faketime")
-    made.wait(lambda: bool(made.ids()) and not made.working())
-    return made
+    """Wait for the automatic first backup. It is listed shortly before its process ends."""
+    created = Backups(lab, nodes[0])
+    created.node.check_output("apt-get install --quiet=2 faketime")
+    created.wait(lambda: bool(created.ids()) and not created.working())
+    return created
 
 
 @pytest.fixture(autouse=True)
@@ -127,23 +127,23 @@ def older_ones_stay_and_the_next_is_good(backups: Backups) -> Iterator[None]:
     before = backups.ids()
     yield
     backups.free()
-    made = backups.create()
-    assert {*before, made.id} <= backups.ids()
-    assert not re.search("fail|interrupted", backups.told())
+    created = backups.create()
+    assert {*before, created.id} <= backups.ids()
+    assert not re.search("fail|interrupted", backups.messages())
 
 
-def test_one_can_be_stopped(backups: Backups) -> None:
+def test_backup_can_be_stopped(backups: Backups) -> None:
     with backups.settings(**SLOWER):
         runner = backups.begin()
         began = time.monotonic()
         assert api.stop(backups.environment) == [backups.environment.nodes[0].name]
         assert time.monotonic() - began < PROMPT_SECONDS
         assert runner.wait(SECONDS) != 0
-    assert "stopped by" in backups.told()
+    assert "stopped by" in backups.messages()
     assert api.stop(backups.environment) == []
 
 
-def test_it_goes_on_when_the_runner_is_killed(backups: Backups) -> None:
+def test_backup_continues_when_the_runner_is_killed(backups: Backups) -> None:
     before = backups.ids()
     with backups.settings(**SLOW):
         runner = backups.begin("--keep", "orphan")
@@ -154,43 +154,43 @@ def test_it_goes_on_when_the_runner_is_killed(backups: Backups) -> None:
     assert [item["keep"] for item in after if item["id"] not in before] == ["orphan"]
 
 
-def test_one_of_a_node_that_lost_its_power_is_told(backups: Backups) -> None:
+def test_reports_a_backup_interrupted_by_power_loss(backups: Backups) -> None:
     with backups.settings(**SLOWER):
         runner = backups.begin()
         subprocess.run(["incus", "restart", "--force", backups.environment.nodes[0].name], check=True)
         assert runner.wait(SECONDS) != 0
         backups.wait(backups.fit)
-    assert "was interrupted" in backups.told(ahead="+3m")
+    assert "was interrupted" in backups.messages(ahead="+3m")
 
 
-def test_a_clock_that_is_set_back_holds_none_up(backups: Backups) -> None:
+def test_clock_set_back_does_not_delay_backups(backups: Backups) -> None:
     before = backups.ids()
     ahead = backups.agent("backup create --owner test", ahead="+1h")["id"]
-    # By the clock as it is now, the last one was made in an hour.
+    # By the current clock, the last backup is one hour in the future.
     backups.node.check_output("systemctl start trivet-backup")
-    (made,) = backups.ids() - before - {ahead}
-    assert plan(backups.environment, RestoreTarget(RestoreScope.EVERYTHING, moment=LATEST)).backup.id == made
+    (created,) = backups.ids() - before - {ahead}
+    assert plan(backups.environment, RestoreTarget(RestoreScope.EVERYTHING, moment=LATEST)).backup.id == created
     assert api.delete(backups.environment, [ahead]) == [ahead]
     assert ahead not in backups.ids()
 
 
 @pytest.mark.parametrize(
-    ("changed", "said"),
+    ("changed", "message"),
     [
         ({"password": "not that one"}, "backup_password does not match the backup repository"),
         ({"repository": "rest:http://127.0.0.1:9/"}, "the backup repository (is unreachable|did not respond)"),
         ({"repository": f"{SMALL}/store"}, "the backup repository is full"),
     ],
 )
-def test_a_store_that_takes_nothing_is_told(backups: Backups, changed: dict[str, str], said: str) -> None:
+def test_reports_an_unusable_repository(backups: Backups, changed: dict[str, str], message: str) -> None:
     backups.node.check_output(f"mkdir -p {SMALL} && mount -t tmpfs -o size=400k tmpfs {SMALL}")
     try:
         with backups.settings(**changed):
             if SMALL in str(changed):
                 backups.agent("backup store")
-            with pytest.raises(RemoteError, match=said):
+            with pytest.raises(RemoteError, match=message):
                 backups.create()
-        assert re.search(said, backups.told())
+        assert re.search(message, backups.messages())
     finally:
         backups.node.check_output(f"umount {SMALL}")
 
@@ -210,12 +210,12 @@ def damaged(backups: Backups) -> Iterator[None]:
         path.write_bytes(content)
 
 
-def test_a_damaged_store_fails_the_proof_and_a_new_one_passes(backups: Backups, damaged: None) -> None:
+def test_damaged_repository_fails_verification_and_a_new_one_passes(backups: Backups, damaged: None) -> None:
     assert not api.verify_backup(backups.environment, "", print)[1].good
-    assert "cannot be restored" in backups.told()
-    # What docs/how-to/backups.md has an operator do.
+    assert "cannot be restored" in backups.messages()
+    # The procedure from docs/how-to/backups.md.
     with backups.settings(repository=f"{backups.repository}another"):
         backups.agent("backup store")
         backups.create()
         assert api.verify_backup(backups.environment, "", print)[1].good
-        assert "cannot be restored" not in backups.told()
+        assert "cannot be restored" not in backups.messages()

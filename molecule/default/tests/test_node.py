@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Everything on one node serves the shop."""
+"""A single node runs all services and serves the shop."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def test_units_run(nodes: list[Host], unit: str) -> None:
     assert nodes[0].service(unit).is_running
 
 
-def test_the_services_have_the_versions_of_the_debian_that_was_asked_for(lab: LabState, nodes: list[Host]) -> None:
+def test_services_have_the_versions_of_the_debian_release(lab: LabState, nodes: list[Host]) -> None:
     release, node = RELEASES[lab.release], nodes[0]
     assert node.file("/etc/os-release").contains(f"VERSION_CODENAME={release.name}")
     assert node.service(f"php{release.php}-fpm").is_running
@@ -45,10 +45,10 @@ def test_the_services_have_the_versions_of_the_debian_that_was_asked_for(lab: La
     )
 
 
-def test_the_verdict_is_healthy(lab: LabState) -> None:
+def test_status_is_healthy(lab: LabState) -> None:
     result = subprocess.run(["trivet", "status", lab.name, "--json"], capture_output=True, text=True, timeout=90)
-    verdict = json.loads(result.stdout)
-    assert result.returncode == 0, verdict["findings"]
+    report = json.loads(result.stdout)
+    assert result.returncode == 0, report["findings"]
 
 
 @pytest.mark.parametrize("path", ["/", "/search?q=coffee", "/health_check.php"])
@@ -57,7 +57,7 @@ def test_the_shop_answers_on_the_gateway_address(lab: LabState, path: str) -> No
         assert answer.status == 200
 
 
-def test_the_search_engine_runs_with_the_options_that_are_kept(nodes: list[Host]) -> None:
+def test_search_engine_runs_with_the_cached_options(nodes: list[Host]) -> None:
     kept = {
         question: nodes[0].file(f"/var/cache/opensearch/trivet-{question}").content_string.splitlines()[1:]
         for question in ("version", "check", "keystore", "options")
@@ -68,12 +68,12 @@ def test_the_search_engine_runs_with_the_options_that_are_kept(nodes: list[Host]
     assert heap in kept["options"][1].split() and kept["options"][1] in running
 
 
-def test_secrets_are_for_root_alone(nodes: list[Host]) -> None:
+def test_only_root_can_read_secrets(nodes: list[Host]) -> None:
     node_file = nodes[0].file("/etc/trivet/node.json")
     assert (node_file.user, node_file.mode) == ("root", 0o600)
 
 
-def test_packages_are_not_upgraded_behind_our_back(nodes: list[Host]) -> None:
+def test_automatic_package_upgrades_are_disabled(nodes: list[Host]) -> None:
     timer = nodes[0].run("systemctl is-enabled apt-daily-upgrade.timer")
     assert timer.stdout.strip() in ("masked", "not-found") or "No such file" in timer.stderr
     assert nodes[0].run("/usr/sbin/policy-rc.d mariadb restart").rc == 101

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A converge that fails after it wrote a configuration: no reload is lost, and the verdict tells of it meanwhile."""
+"""If a converge fails after writing a configuration, status reports the pending reload and the next one does it."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ MARKS = "/etc/trivet/pending-reload"
 
 @pytest.fixture
 def node(nodes: list[Host]) -> Iterator[Host]:
-    """A node whose HAProxy and keepalived refuse to reload, and run with files that somebody has changed by hand."""
+    """A node whose HAProxy and keepalived run with manually edited files and fail to reload."""
     node = nodes[0]
     for unit, path in CONFIGURATIONS.items():
         folder = f"/run/systemd/system/{unit}.service.d"
@@ -44,7 +44,7 @@ def allow(node: Host) -> None:
 
 
 def notes(lab: LabState) -> dict[str, str | None]:
-    """What the verdict says of what waits for a reload, with the next command."""
+    """Return the next command for each service that status reports as waiting for a reload."""
     result = subprocess.run(["trivet", "status", lab.name, "--json"], capture_output=True, text=True, timeout=90)
     findings = json.loads(result.stdout)["findings"]
     waiting = [item for item in findings if "is waiting for a reload since" in item["reason"]]
@@ -52,8 +52,8 @@ def notes(lab: LabState) -> dict[str, str | None]:
 
 
 def taken(node: Host) -> tuple[str, str]:
-    """What changes with a reload: HAProxy's workers, and how often keepalived has read its file."""
-    # `show proc` is the master's own; a worker is a child of it.
+    """Return what a reload changes: HAProxy's worker PIDs and keepalived's reload count."""
+    # Workers are children of the master process.
     workers = node.check_output(
         "pgrep --parent $(systemctl show --property MainPID --value haproxy) | sort | tr '\\n' ' '"
     )
@@ -61,7 +61,7 @@ def taken(node: Host) -> tuple[str, str]:
     return workers, read
 
 
-def test_a_converge_that_failed_half_way_has_its_reloads_done_by_the_next(lab: LabState, node: Host) -> None:
+def test_next_converge_does_the_reloads_of_a_failed_one(lab: LabState, node: Host) -> None:
     inventory = MOLECULE / "default" / "inventory"
     playbook = MOLECULE / "shared" / "half_converge.yml"
     half = subprocess.run(["ansible-playbook", "-i", inventory, playbook], capture_output=True, text=True, timeout=300)
@@ -81,8 +81,8 @@ def test_a_converge_that_failed_half_way_has_its_reloads_done_by_the_next(lab: L
     assert node.check_output(f"ls {MARKS}") == ""
 
 
-def test_who_came_before_a_reload_is_in_flight_at_a_hand_over(nodes: list[Host]) -> None:
-    """HAProxy's own statistics have the clients of the new process alone; a former one still writes to the server."""
+def test_switchover_counts_connections_from_before_a_reload(nodes: list[Host]) -> None:
+    """HAProxy's statistics cover only the new process, but an old process still writes to the server."""
     node, backend = nodes[0], "redis_session_primary"
     talks = f"exec 3<>/dev/tcp/127.0.0.1/{BACKENDS[backend].local.default}; sleep 300"
     node.check_output("systemd-run --quiet --collect --unit test-client bash -c %s", talks)

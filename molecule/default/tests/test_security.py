@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an auditor's tools say of a node, and that what they ask for locks nobody out."""
+"""Audit a node with security tools, and check that the hardening breaks nothing."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from trivet.node.specs.gateway import CERTIFICATE_FILE
 from trivet.paths import labs_directory
 
 LEAST_HARDENING = 80
-"""Of lynis, whose index goes to 100."""
+"""Minimum Lynis hardening index, out of 100."""
 MOST_EXPOSURE = {
     "glusterd": 6.4,
     "haproxy": 3.6,
@@ -36,14 +36,14 @@ MOST_EXPOSURE = {
     "trivet-heal": 4.6,
     "trivet-shared": 6.0,
 }
-"""Of `systemd-analyze security`, which gives 9.6 to a unit with all rights."""
+"""Maximum scores from `systemd-analyze security`. An unrestricted unit scores 9.6."""
 
 SELF_SIGNED = {
     "cert_chain_of_trust",
-    # Who signs a certificate can revoke it: here nobody else did.
+    # There is no certificate authority that could revoke it.
     "cert_revocation",
 }
-"""What testssl finds of every self-signed certificate."""
+"""testssl's findings for every self-signed certificate."""
 
 
 def test_lynis_finds_a_hardened_system(nodes: list[Host]) -> None:
@@ -51,27 +51,27 @@ def test_lynis_finds_a_hardened_system(nodes: list[Host]) -> None:
     node.check_output("DEBIAN_FRONTEND=noninteractive apt-get --quiet=2 --yes install lynis")
     node.run("lynis audit system --quick --quiet --no-colors")
     report = node.file("/var/log/lynis-report.dat").content_string
-    found = re.search(r"^hardening_index=(\d+)$", report, re.MULTILINE)
-    assert found and int(found[1]) >= LEAST_HARDENING, [
+    match = re.search(r"^hardening_index=(\d+)$", report, re.MULTILINE)
+    assert match and int(match[1]) >= LEAST_HARDENING, [
         line for line in report.splitlines() if line.startswith(("suggestion", "warning", "hardening"))
     ]
 
 
-def test_no_unit_has_more_rights_than_it_had(nodes: list[Host]) -> None:
+def test_no_unit_exceeds_its_exposure_limit(nodes: list[Host]) -> None:
     rows = [line.split() for line in nodes[0].check_output("systemd-analyze security --no-pager").splitlines()]
-    found = {row[0].removesuffix(".service"): float(row[1]) for row in rows if len(row) > 2 and row[0] != "UNIT"}
-    assert {unit: found[unit] for unit, most in MOST_EXPOSURE.items() if found[unit] > most} == {}
+    scores = {row[0].removesuffix(".service"): float(row[1]) for row in rows if len(row) > 2 and row[0] != "UNIT"}
+    assert {unit: scores[unit] for unit, most in MOST_EXPOSURE.items() if scores[unit] > most} == {}
 
 
 @pytest.mark.parametrize("path", ["/", "/health_check.php"])
-def test_no_header_comes_twice(lab: LabState, path: str) -> None:
+def test_no_header_is_duplicated(lab: LabState, path: str) -> None:
     with urllib.request.urlopen(f"http://{lab.gateways[0]}{path}", timeout=20) as answer:
         for name in ("X-Frame-Options", "X-Content-Type-Options"):
             assert len(answer.headers.get_all(name)) == 1, name
 
 
 def tls_findings(lab: LabState, folder: Path, *words: str | Path) -> set[str]:
-    """What testssl finds of medium severity or worse at a gateway address, by its identifiers."""
+    """Return the IDs of testssl's findings of at least medium severity for a gateway address."""
     subprocess.run(
         ["apt-get", "--quiet=2", "--yes", "--no-install-recommends", "install", "testssl.sh"],
         check=True,
@@ -86,13 +86,13 @@ def tls_findings(lab: LabState, folder: Path, *words: str | Path) -> set[str]:
         timeout=300,
     )
     findings = json.loads(report.read_text(encoding="utf-8"))
-    # It comes to the certificate only when it could speak to the server.
+    # testssl checks the certificate only if it could connect.
     assert any(item["id"] == "cert_notAfter" for item in findings), findings
     return {item["id"] for item in findings if item["severity"] in ("MEDIUM", "HIGH", "CRITICAL", "FATAL")}
 
 
 def test_testssl_finds_nothing_but_that_the_certificate_is_self_signed(lab: LabState, tmp_path: Path) -> None:
-    """The sections that judge: protocols, ciphers, certificate, headers, known holes."""
+    """Check protocols, ciphers, the certificate, headers and known vulnerabilities."""
     assert tls_findings(lab, tmp_path, "-p", "-s", "-S", "-h", "-U") == SELF_SIGNED
 
 
@@ -106,9 +106,7 @@ def test_testssl_finds_nothing_but_that_the_certificate_is_self_signed(lab: LabS
         ({"Referer": "http://{gateway}/search?q=coffee"}, True),
     ],
 )
-def test_only_who_comes_from_another_site_gets_a_page_that_is_not_compressed(
-    lab: LabState, headers: dict[str, str], compressed: bool
-) -> None:
+def test_only_cross_site_requests_are_not_compressed(lab: LabState, headers: dict[str, str], compressed: bool) -> None:
     sent = {name: value.format(gateway=lab.gateways[0]) for name, value in headers.items()}
     request = urllib.request.Request(f"http://{lab.gateways[0]}/", headers={"Accept-Encoding": "gzip", **sent})
     with urllib.request.urlopen(request, timeout=20) as answer:
@@ -117,7 +115,7 @@ def test_only_who_comes_from_another_site_gets_a_page_that_is_not_compressed(
 
 @pytest.fixture
 def authority(lab: LabState, nodes: list[Host], tmp_path: Path) -> Iterator[Path]:
-    """An authority that has signed the certificate of the shop."""
+    """Install a certificate signed by a test CA, and yield the CA's certificate."""
     domain = lab.variables["trivet_domains"][0]
     new = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 300"
     signed = "-CA ca.pem -CAkey ca.key -addext basicConstraints=critical,CA:false"
@@ -135,13 +133,13 @@ def authority(lab: LabState, nodes: list[Host], tmp_path: Path) -> Iterator[Path
     run_playbook(environment, "web/proxies.yml")
 
 
-def test_testssl_finds_nothing_with_a_certificate_that_is_given(lab: LabState, authority: Path, tmp_path: Path) -> None:
+def test_testssl_finds_nothing_with_a_signed_certificate(lab: LabState, authority: Path, tmp_path: Path) -> None:
     assert tls_findings(lab, tmp_path, "-S", "-h", "--add-ca", authority) == set()
 
 
 @pytest.fixture
 def observed(lab: LabState, tmp_path: Path) -> str:
-    """The lab's inventory, with the login that may only ask."""
+    """A copy of the lab's inventory that uses the read-only login."""
     folder = tmp_path / lab.name
     shutil.copytree(labs_directory() / lab.name / "inventory", folder)
     (folder / "host_vars" / f"{lab.nodes[0].name}.yml").write_text("ansible_user: trivet-observer\n")

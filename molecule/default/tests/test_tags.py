@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A converge of one role."""
+"""Converge a single role."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from trivet.machines.lab import LabState
 FILES = {"haproxy": "/etc/haproxy/haproxy.cfg", "nginx": "/etc/nginx/nginx.conf"}
 
 
-def test_it_repairs_that_role_and_leaves_the_others(lab: LabState, nodes: list[Host]) -> None:
+def test_converge_with_a_tag_repairs_only_that_role(lab: LabState, nodes: list[Host]) -> None:
     for path in FILES.values():
         nodes[0].check_output(f"echo '# by hand' >>{path}")
     for tag, left in (("haproxy", ["nginx"]), ("nginx", [])):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The vendor's repository, with stub packages that behave as OpenSearch's do. They take the other engine's name."""
+"""Install from a vendor repository, with stub packages that behave like OpenSearch's but are named elasticsearch."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ APT_FILES = "/etc/apt/sources.list.d/trivet-search.sources /etc/apt/preferences.
 
 
 def repository(folder: Path, version: str) -> str:
-    """With a key of its own. Return its fingerprint."""
+    """Create a repository with its own signing key and return the key's fingerprint."""
     files = {
         "DEBIAN/control": f"Package: {NAME}\nVersion: {version}\nArchitecture: all\n{FIELDS}",
         "DEBIAN/conffiles": f"{OPTIONS}\n",

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a developer does with an application that serves: its shell, database, mounts, crons, logs and variables."""
+"""Developer commands for a deployed application: shell, database, mounts, crons, logs and variables."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ class Command:
         self._lab = lab.name
 
     def __call__(self, verb: str, *words: str, given: str = "", code: int = 0) -> str:
-        done = subprocess.run(
+        result = subprocess.run(
             ["trivet", *verb.split(), self._lab, *words], input=given, capture_output=True, text=True, timeout=SECONDS
         )
-        assert done.returncode == code, done.stdout + done.stderr
-        return done.stdout if code == 0 else done.stderr
+        assert result.returncode == code, result.stdout + result.stderr
+        return result.stdout if code == 0 else result.stderr
 
 
 @pytest.fixture(scope="module")
@@ -37,20 +37,20 @@ def trivet(lab: LabState, shop: Path) -> Command:
     return command
 
 
-def test_a_command_runs_as_the_application_does(trivet: Command) -> None:
+def test_command_runs_as_the_application_user(trivet: Command) -> None:
     assert trivet("ssh", "--", "sh", "-c", "whoami; pwd; cat", given="piped in\n") == "store\n/app\npiped in\n"
     assert "Read-only" in trivet("ssh", "--", "touch", "/app/src/new", code=1)
     trivet("ssh", "--", "sh", "-c", "exit 7", code=7)
 
 
-def test_a_command_is_what_was_written(trivet: Command) -> None:
+def test_command_arguments_are_passed_verbatim(trivet: Command) -> None:
     for text in ('for i in 1 2; do echo "[${i}]"; done', "$HOME", "$$ ${HOME} %n %% \\x41 \\", "'\"` ä\t\n;"):
         assert trivet("ssh", "--", "printf", "%s", text) == text
     assert trivet("ssh", "--", "sh", "-c", 'for i in 1 2; do echo "[${i}]"; done') == "[1]\n[2]\n"
     assert trivet("ssh", "--", "sh", "-c", 'printf %s "$1" | od -An -tx1', "sh", "\udcff") == " ff\n"
 
 
-def test_the_command_line_of_php_has_the_settings_of_the_environment(trivet: Command) -> None:
+def test_php_cli_has_the_variables_of_the_environment(trivet: Command) -> None:
     trivet("variable set", "php:memory_limit", "777M")
     trivet("variable set", "env:GREETING", "two words")
     trivet("variable set", "env:TOKEN", "--sensitive", given="not for the log")
@@ -65,7 +65,7 @@ def test_the_command_line_of_php_has_the_settings_of_the_environment(trivet: Com
     assert trivet("ssh", "--", "php", "-r", question) == "777Mtwo words"
 
 
-def test_the_database_is_the_applications_alone(trivet: Command, tmp_path: Path) -> None:
+def test_database_access_is_limited_to_the_application(trivet: Command, tmp_path: Path) -> None:
     assert trivet("db sql", "SELECT DATABASE(), CURRENT_USER()").splitlines()[1] == "store\tapp_store_mysql_mysql@%"
     assert trivet("db sql", given="SELECT 1 + 1 AS two").split() == ["two", "2"]
     assert "denied" in trivet("db sql", "SELECT * FROM mysql.global_priv", code=1)
@@ -78,7 +78,7 @@ def test_the_database_is_the_applications_alone(trivet: Command, tmp_path: Path)
     assert "already exists" in trivet("db dump", "--file", str(dump), code=2)
 
 
-def test_files_go_into_a_mount_and_come_back(trivet: Command, tmp_path: Path) -> None:
+def test_uploads_and_downloads_a_mount(trivet: Command, tmp_path: Path) -> None:
     source = tmp_path / "up" / "wysiwyg"
     source.mkdir(parents=True)
     (source / "a b.txt").write_text("from here\n")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The operator of a machine as clouds give them: a login by a bastion, a sudo that asks.
+"""Operate a typical cloud machine: a non-root login through a bastion, and sudo with a password.
 
-The last tests of the scenario, since the node stays so. Three such machines: tests/first_day.
+These tests run last because they do not restore the node. tests/first_day covers three such machines.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ systemctl restart opensearch
 
 @pytest.fixture(scope="module")
 def inventory(lab: LabState, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """An inventory of the operator's own. The node is its own bastion, reached by IPv6."""
+    """An operator's own inventory. The node is its own bastion, reached over IPv6."""
     node, bridge = lab.nodes[0], lab.bridge
     make_fresh(node.name, PASSWORD)
     run("incus", "exec", node.name, "--", "sh", "-e", given=MORE)
@@ -40,26 +40,26 @@ def inventory(lab: LabState, tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("own")
     configuration = configuration_of_ssh(folder, lab.ssh_key, [(node.name, NODE_ADDRESS), (node.name, node.address)])
     own = folder / lab.name
-    words = [
+    options = [
         *("--kind", "integration", "--shop", "demo", "--user", LOGIN, "--port", PORT, "--key", str(lab.ssh_key)),
         *("--jump", f"{LOGIN}@[{NODE_ADDRESS}]:{PORT}", "--node", node.address),
         *("--gateway", lab.gateways[0], "--search-packages", "/var/cache/trivet/search"),
     ]
-    theirs = load_environment(lab.name)
-    run("trivet", "init", str(own), *words, *(word for name in theirs.domains for word in ("--domain", name)))
+    original = load_environment(lab.name)
+    run("trivet", "init", str(own), *options, *(word for name in original.domains for word in ("--domain", name)))
     settings = own / "group_vars" / "all" / "environment.yml"
-    text = settings.read_text().replace(f"trivet_environment: {lab.name}", f"trivet_environment: {theirs.name}")
-    # An operator has it in ~/.ssh/config, which is not this test's.
+    text = settings.read_text().replace(f"trivet_environment: {lab.name}", f"trivet_environment: {original.name}")
+    # An operator has these settings in ~/.ssh/config, which a test must not change.
     text = text.replace('"-J ', f'"-F {configuration} -J ')
     more = {
         "base_debian_release": lab.release,
-        VERSION.name: theirs.terms[VERSION],
+        VERSION.name: original.terms[VERSION],
         "files_brick_on_root_filesystem": True,
         "ansible_become_password": PASSWORD,
     }
     settings.write_text(text + yaml.safe_dump(more))
-    # The node was set up with them.
-    (own / "group_vars" / "all" / "secrets.yml").write_bytes(secrets_file(theirs).read_bytes())
+    # The node was set up with these secrets.
+    (own / "group_vars" / "all" / "secrets.yml").write_bytes(secrets_file(original).read_bytes())
     return own
 
 
@@ -75,8 +75,8 @@ def test_a_converge_by_sudo_leaves_the_login_open_and_the_node_healthy(inventory
     assert run(*named).splitlines()[-1] == "0"
 
 
-def test_what_streams_goes_through_a_sudo_that_asks(inventory: Path) -> None:
-    said = run("trivet", "ssh", str(inventory), "--", "sh", "-c", "whoami; cat", given="typed\n")
-    assert said.endswith("store\ntyped\n")
+def test_streams_work_through_sudo_with_a_password(inventory: Path) -> None:
+    output = run("trivet", "ssh", str(inventory), "--", "sh", "-c", "whoami; cat", given="typed\n")
+    assert output.endswith("store\ntyped\n")
     assert run("trivet", "db", "dump", str(inventory), "--file", "-").rstrip().rpartition("\n")[2].startswith("-- Dump")
     assert "ready to handle connections" in run("trivet", "logs", str(inventory), "php", "--lines", "500")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The open ports are those of the services' contracts: on the node itself, from outside, and from another node.
+"""Only the ports in the service specs are open: seen from the node, from outside, and from another node.
 
-``docs/reference/ports.md`` is written from the same contracts.
+``docs/reference/ports.md`` is generated from the same specs.
 """
 
 from __future__ import annotations
@@ -26,10 +26,9 @@ NMAP = "nmap -sS -sU -n -Pn --max-retries 1 -oX -"
 INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get --quiet=2 --yes --no-install-recommends install nmap"
 SOURCE_PORT = 40123
 AT_TIMES = (SST_PORT, IST_PORT, BRICK_PORTS, MAIL_PORT)
-"""A member that takes the database's data listens until it has them; a brick has one port of the range; mail is taken
-where a relay is named."""
+"""Ports that are not always open: state transfers, most of the brick range, and mail (only with a relay)."""
 Answers = dict[tuple[str, str], set[int]]
-"""The ports that gave an answer, by protocol and state."""
+"""The ports that responded, by protocol and state."""
 
 
 @pytest.fixture(scope="module")
@@ -39,7 +38,7 @@ def terms(lab: LabState) -> SettingValues:
 
 @pytest.fixture
 def untracked(lab: LabState) -> Iterator[None]:
-    """This machine remembers nothing of a scan: it would fill the table of connections, which all labs share."""
+    """Disable connection tracking for the scan, which would fill the table that all labs share."""
     table, node = "trivet_scan", lab.nodes[0].address
     rules = f"""
         table inet {table} {{
@@ -59,7 +58,7 @@ def untracked(lab: LabState) -> Iterator[None]:
 
 
 def numbers(spans: Iterable[str]) -> set[int]:
-    """Every port of ports and ranges."""
+    """Expand ports and port ranges."""
     ends = [[int(end) for end in span.split("-")] for span in spans]
     return {port for pair in ends for port in range(pair[0], pair[-1] + 1)}
 
@@ -77,53 +76,51 @@ def documented(terms: SettingValues, *peers: Peer, protocol: str = "tcp") -> set
 
 
 def answers(report: str) -> Answers:
-    """What nmap says, without the ports whose packets the firewall drops. Of many in one state it has only a list."""
-    found: Answers = defaultdict(set)
+    """Parse nmap's report, excluding filtered ports. nmap only summarizes large groups of ports in one state."""
+    by_state: Answers = defaultdict(set)
     root = ElementTree.fromstring(report)
     for port in root.iter("port"):
-        found[port.get("protocol"), port.find("state").get("state")].add(int(port.get("portid")))
+        by_state[port.get("protocol"), port.find("state").get("state")].add(int(port.get("portid")))
     for state in root.iter("extraports"):
         for reason in state.iter("extrareasons"):
-            found[reason.get("proto"), state.get("state")] |= numbers(reason.get("ports").split(","))
-    return {key: ports for key, ports in found.items() if "filtered" not in key[1]}
+            by_state[reason.get("proto"), state.get("state")] |= numbers(reason.get("ports").split(","))
+    return {key: ports for key, ports in by_state.items() if "filtered" not in key[1]}
 
 
-def test_services_listen_where_their_contracts_say_and_nothing_else_does(
-    nodes: list[Host], lab: LabState, terms: SettingValues
-) -> None:
+def test_listening_ports_match_the_service_specs(nodes: list[Host], lab: LabState, terms: SettingValues) -> None:
     places = {"0.0.0.0": Listen.ALL, "::": Listen.ALL, "*": Listen.ALL, lab.nodes[0].address: Listen.NODE}
-    found = set()
+    listening = set()
     for line in nodes[0].check_output("ss --no-header --listening --numeric --tcp").splitlines():
         address, _, port = line.split()[3].rpartition(":")
         # Java shows an IPv4 address inside of an IPv6 one.
         address = address.strip("[]").removeprefix("::ffff:")
-        found.add((Listen.LOCAL if address.startswith("127.") else places[address], int(port)))
+        listening.add((Listen.LOCAL if address.startswith("127.") else places[address], int(port)))
     by_tcp = [port for port in every_port(terms) if "tcp" in port.protocols]
     wanted = {(listen, each) for port in by_tcp for listen in port.listens for each in span(terms, port)}
     at_times = {(listen, each) for port in AT_TIMES for listen in port.listens for each in span(terms, port)}
-    assert found - wanted == set()
-    assert wanted - found <= at_times
+    assert listening - wanted == set()
+    assert wanted - listening <= at_times
 
 
-def test_strangers_find_the_public_ports_alone(lab: LabState, terms: SettingValues, untracked: None) -> None:
+def test_only_public_ports_are_open_from_outside(lab: LabState, terms: SettingValues, untracked: None) -> None:
     subprocess.run(INSTALL, shell=True, check=True)
     ports = f"T:1-65535,U:1-1024,{','.join(sorted(open_ports(terms, Peer.NODE, 'udp')))}"
-    # Without a rate it waits for an answer to each packet that is dropped.
+    # Without a minimum rate, nmap waits for a response to each dropped packet.
     scan = f"{NMAP} --min-rate 30000 --source-port {SOURCE_PORT} -p {ports} {lab.nodes[0].address}"
     report = subprocess.run(scan.split(), capture_output=True, text=True, check=True, timeout=120).stdout
-    # The lab's networks of administrators are all.
+    # In the lab, every network is an admin network.
     assert answers(report) == {("tcp", "open"): documented(terms, Peer.PUBLIC, Peer.ADMIN)}
 
 
-def test_another_node_finds_the_ports_of_the_members(nodes: list[Host], lab: LabState, terms: SettingValues) -> None:
+def test_cluster_ports_are_open_to_another_node(nodes: list[Host], lab: LabState, terms: SettingValues) -> None:
     if len(nodes) == 1:
         pytest.skip("there is no other node")
     nodes[1].check_output(INSTALL)
-    # Nothing listens on others, as seen above.
+    # A test above shows that nothing listens on other ports.
     ports = ",".join(terms.span(port) for port in every_port(terms))
-    found = answers(nodes[1].check_output(f"{NMAP} -p {ports} {lab.nodes[0].address}"))
+    scanned = answers(nodes[1].check_output(f"{NMAP} -p {ports} {lab.nodes[0].address}"))
     tcp = documented(terms, Peer.PUBLIC, Peer.ADMIN, Peer.NODE)
-    assert found["tcp", "open"] | found["tcp", "closed"] == tcp
-    assert found["tcp", "closed"] <= numbers(terms.span(port) for port in AT_TIMES)
-    # Galera listens there for multicast alone, which nobody uses.
-    assert found["udp", "closed"] == documented(terms, Peer.NODE, protocol="udp")
+    assert scanned["tcp", "open"] | scanned["tcp", "closed"] == tcp
+    assert scanned["tcp", "closed"] <= numbers(terms.span(port) for port in AT_TIMES)
+    # Galera listens on UDP only for multicast, which is not used.
+    assert scanned["udp", "closed"] == documented(terms, Peer.NODE, protocol="udp")
