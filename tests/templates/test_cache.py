@@ -78,8 +78,8 @@ def test_application_gets_the_client_address_and_no_forged_headers(nodes: list[N
 @pytest.mark.parametrize(
     ("path", "page", "headers", "rule"),
     [
-        ("/silent", Page(), {}, "does not say"),
-        ("/browser", Page("", [("Cache-Control", "max-age=60")]), {}, "does not say"),
+        ("/silent", Page(), {}, "did not send"),
+        ("/browser", Page("", [("Cache-Control", "max-age=60")]), {}, "did not send"),
         ("/private", tagged("", "a", ("Cache-Control", "Private")), {}, "Private"),
         ("/cookie", Page("", [PUBLIC, ("Set-Cookie", "a=b")]), {}, "sets a cookie"),
         ("/moved", Page("", [PUBLIC], 302), {}, "302"),

@@ -21,7 +21,7 @@ class Grid:
     """The grid machines. Results have the form that the commands print with ``--json``.
 
     Attributes:
-        project: Its name. On a controller, name an environment that it deploys to: calls then run over SSH.
+        project: On the grid machine, a project name. On a controller, one of its environments; calls then use SSH.
     """
 
     project: str = ""

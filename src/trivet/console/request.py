@@ -75,7 +75,7 @@ async def read_fields(request: Request) -> Data:
         if body and is_api(request) and request.headers.get("content-type", "").startswith("application/json"):
             data = {**json.loads(body)}
             if any(isinstance(value, dict | list) for value in data.values()):
-                raise ValueError("nested")
+                raise ValueError("the JSON object has a nested value")
             return data
         pairs = parse_qsl(body.decode(), keep_blank_values=True, strict_parsing=True, errors="strict")
     except (ValueError, TypeError, RecursionError) as error:

@@ -52,9 +52,9 @@ def read_keys(content: bytes) -> list[SigningKey]:
     try:
         keys = [_key(packets) for packets in _split(list(_packets(content)), PUBLIC_KEY)]
     except IndexError as error:
-        raise ValueError("truncated packet") from error
+        raise ValueError("an OpenPGP packet is truncated") from error
     if not keys:
-        raise ValueError("no public key")
+        raise ValueError("the file contains no OpenPGP public key")
     return keys
 
 
@@ -63,14 +63,14 @@ def _packets(content: bytes) -> Iterator[_Packet]:
     while start < len(content):
         header = content[start]
         if not header & 0x80:
-            raise ValueError("not a packet")
+            raise ValueError("an OpenPGP packet has an invalid header")
         if header & 0x40:
             kind, (length, body) = header & 0x3F, _length(content, start + 1)
         else:
             kind, body = (header >> 2) & 0x0F, start + 1 + (1 << (header & 0x03))
             length = int.from_bytes(content[start + 1 : body])
         if body + length > len(content):
-            raise ValueError("truncated packet")
+            raise ValueError("an OpenPGP packet is truncated")
         yield _Packet(kind, content[body : body + length], content[start : body + length])
         start = body + length
 

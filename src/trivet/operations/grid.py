@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from trivet.branches.certificate import FAILURE_REPORTED_FILE, Certificate
-from trivet.branches.certificate import renew_certificate as look_after
+from trivet.branches.certificate import renew_certificate as renew_router_certificate
 from trivet.branches.evacuation import Evacuation
 from trivet.branches.state import ACTIVE, BranchEnvironment
 from trivet.errors import ChangeHalted, InputError, TrivetError
@@ -67,7 +67,7 @@ def renew_certificate(*, retry: bool = False) -> Certificate:
     Args:
         retry: Skip the one-hour wait after a failure.
     """
-    certificate = look_after(retry=retry)
+    certificate = renew_router_certificate(retry=retry)
     if bool(certificate.failure) == FAILURE_REPORTED_FILE.exists():
         return certificate
     symptom = Symptom(

@@ -96,7 +96,9 @@ def _upload_with_rsync(
             return None
         errors.seek(0)
         reason = "; ".join(errors.read().decode(errors="replace").strip().splitlines()[:3])
-    raise RemoteError(f"{path} of {client.node.name}: {reason}", "run the command again; uploaded files are skipped")
+    raise RemoteError(
+        f"cannot upload to {path} on {client.node.name}: {reason}", "run the command again; uploaded files are skipped"
+    )
 
 
 def _parse_rsync_output(lines: Iterable[bytes], on_file: Callable[[str], None]) -> UploadResult:

@@ -61,7 +61,7 @@ def test_skips_excluded_files(here: ApplicationClient, tmp_path: Path) -> None:
     for name in ("customer/id.jpg", "sub/customer/kept", "jo@shop.de.txt", "logo@2x.png"):
         (source / name).parent.mkdir(parents=True, exist_ok=True)
         (source / name).write_text(name)
-    other = SimpleNamespace(need_mount=lambda _path: str(target), shell=here.shell, node=here.node)
+    other = SimpleNamespace(mount_path=lambda _path: str(target), shell=here.shell, node=here.node)
     number = here.copy_mount("media", other, ["./customer"], lambda name: not has_address_in_name(name, ()))
     found = {path.relative_to(target).as_posix() for path in target.rglob("*") if path.is_file()}
     assert found == {"sub/a b.txt", "sub/customer/kept", "logo@2x.png"} and number == 3

@@ -95,7 +95,7 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> World:
     monkeypatch.setattr(converge_module, "ensure_secrets", lambda *_given, **_options: world.done.append("secrets"))
     monkeypatch.setattr(converge_module, "check_secrets", lambda _environment: world.done.append("checked"))
     monkeypatch.setattr(converge_module, "run_playbook", world.playbook)
-    monkeypatch.setattr(converge_module, "recorded", world.recorded)
+    monkeypatch.setattr(converge_module, "track_run", world.recorded)
     monkeypatch.setattr(converge_module, "examine", lambda *_nodes, **_options: Examination("shop", world.problems))
     return world
 

@@ -134,9 +134,9 @@ def test_signal_terminates_the_program_before_releasing_the_lease(number: signal
 KILLED = """
 import contextlib, sys
 from trivet.operations import exclusive
-from trivet.changes.run.tracked_run import TrackedRun as Recorded
+from trivet.changes.run.tracked_run import TrackedRun
 exclusive.Nodes = lambda environment: contextlib.nullcontext()
-exclusive.recorded = lambda *unused, **mode: contextlib.nullcontext(Recorded(None, "", ""))
+exclusive.track_run = lambda *unused, **mode: contextlib.nullcontext(TrackedRun(None, "", ""))
 code = "import os, time; print(os.getpid(), flush=True); time.sleep(60)"
 exclusive.run_exclusively(None, [sys.executable, "-c", code], "backup")
 """

@@ -103,7 +103,7 @@ def test_boot_resumes_as_many_as_fit(grid: Grid, monkeypatch: pytest.MonkeyPatch
     for number in range(6):
         grid.have(f"b{number}", 1000 * number)
     monkeypatch.setattr(machine, "prepare", lambda *_words: None)
-    monkeypatch.setattr(grid.idle_controller, "wake", lambda project, branch: grid.registry.get(project, branch))
+    monkeypatch.setattr(grid.idle_controller, "resume", lambda project, branch: grid.registry.get(project, branch))
     told: list[str] = []
     assert [item.branch for item in grid.idle_controller.resume_all(told.append)] == ["b0", "b1", "b2"]
     assert grid.awake() == ["b0", "b1", "b2"]

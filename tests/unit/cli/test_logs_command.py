@@ -24,10 +24,10 @@ def errors(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
     """Return the errors to simulate, by node."""
     problems: dict[str, str] = {}
 
-    def read_log(*_given: Any, say: Callable[[str, str], None], **_options: Any) -> dict[str, str]:
+    def read_log(*_given: Any, on_line: Callable[[str, str], None], **_options: Any) -> dict[str, str]:
         for node, lines in LINES.items():
             for line in lines:
-                say(node, line)
+                on_line(node, line)
         return problems
 
     monkeypatch.setattr("trivet.operations.application.locate_environment", lambda _name: environment())

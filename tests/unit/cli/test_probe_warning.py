@@ -33,4 +33,4 @@ def test_no_example_places_orders_in_production():
 )
 def test_prompt_warns_if_the_probe_places_orders(probe, default, warns):
     target = replace(environment(), application=Application("magento", "/health_check.php", probe=default))
-    assert ("will place real orders" in probe.question(Environment(target), "Proceed?")) is warns
+    assert ("will place real orders" in probe.with_order_warning(Environment(target), "Proceed?")) is warns

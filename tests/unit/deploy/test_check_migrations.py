@@ -28,7 +28,7 @@ class Asked:
         self._serving = serving
         self.commands: list[Sequence[str]] = []
 
-    def asked(self, node: Node, words: Sequence[str], timeout: float) -> RemoteResult:
+    def run_agent(self, node: Node, words: Sequence[str], timeout: float) -> RemoteResult:
         if words[1] == "foresee":
             return RemoteResult(node.name, 0, json.dumps({"forecast": None, "static": False}), "")
         assert tuple(words) == ("release", "schema", "shop-2")
@@ -39,7 +39,7 @@ class Asked:
         code = self._codes[command[-1]] if command[3] == "shop-2" else self._serving
         return RemoteResult(node.name, 0, json.dumps({"code": code}), "")
 
-    def answer(self, result: RemoteResult, words: Sequence[str]) -> Any:
+    def parse_response(self, result: RemoteResult, words: Sequence[str]) -> Any:
         return json.loads(result.output)
 
 

@@ -27,7 +27,7 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
 
 def failed(error: BaseException, *, held: bool, beyond_return: bool) -> Lines:
     journal = Lines()
-    run = SimpleNamespace(held=held, beyond_return=beyond_return)
+    run = SimpleNamespace(held=held, past_point_of_no_return=beyond_return)
     made = runner.DeployRunner(environment(), cast(Any, None), "owner", ignore_event, StopRequest())
     made._handle_failure(cast(Any, journal), PLAN, cast(Any, run), error)
     return journal

@@ -38,15 +38,15 @@ class Agents:
     def __init__(self, in_flight, triggers=0, refuses=False):
         self.in_flight, self.triggers, self.refuses, self.done = iter(in_flight), triggers, refuses, []
 
-    def at_once(self, question, nodes):
+    def in_parallel(self, question, nodes):
         return [question(next(iter(nodes)))]
 
-    def asked(self, node, words, timeout=0):
+    def run_agent(self, node, words, timeout=0):
         self.done.append(words[1])
         said = {"in_flight": next(self.in_flight)} if words[1] == "hold" else {"statements": self.triggers}
         return RemoteResult(node.name, 0, json.dumps(said), "")
 
-    def answer(self, result, words):
+    def parse_response(self, result, words):
         if self.refuses and words[1] == "extend":
             raise RemoteError("Row size too large")
         return json.loads(result.output)

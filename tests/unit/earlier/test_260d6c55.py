@@ -213,7 +213,7 @@ def test_console_credentials(stored, kind) -> None:
 
 @opens("grid/audit", "grid/activities")
 def test_audit_and_activities(stored) -> None:
-    anna = Stub(person="anna", projects={"shop": None}, may=lambda role, project: False)
+    anna = Stub(person="anna", projects={"shop": None}, has_role=lambda role, project: False)
     (line,) = Audit(stored / "grid/audit").read(anna)["audit"]
     assert (line["by"], line["token"], line["what"]) == ("anna", "ci", "backup")
     folder = stored / "grid/activities"

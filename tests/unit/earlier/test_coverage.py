@@ -67,7 +67,7 @@ def checkout(root: Path, name: str, source: str) -> Path:
         ("src/new.py", "os.open(path, os.O_WRONLY | os.O_CREAT)"),
         ("src/new.py", "sqlite3.connect(path)"),
         ("src/new.py", "write_vault(path, content)"),
-        ("src/new.py", "Notes(config).write('new', {})"),
+        ("src/new.py", "BackupState(config).write('new', {})"),
         ("src/new.py", "ask(f'INSERT INTO {table} VALUES (1)')"),
         ("plugins/new.py", "path.touch()"),
         ("roles/new/templates/new.json.j2", "{{ settings | to_nice_json }}"),

@@ -62,8 +62,8 @@ def test_an_inventory_keeps_its_values(inventory: Path, caplog: pytest.LogCaptur
     assert environment.terms[MOUNT] == Path("/srv/elsewhere")
     assert [node.variables["search_cpus"] for node in environment.nodes] == [1, 2, 1]
     assert [node.variables["files_cache_mib"] for node in environment.nodes] == [16, 16, 16]
-    assert "own.yml, line 1: mariadb_galera_port is called `database_port` now\n" in caplog.text
-    assert "`files_cache_mib` now; that one is set too, and wins" in caplog.text
+    assert "own.yml, line 1: mariadb_galera_port was renamed to `database_port`\n" in caplog.text
+    assert "`files_cache_mib`; the new name is also set and takes precedence" in caplog.text
 
 
 @pytest.mark.parametrize(("file", "head", "row"), [("all.yml", "---", "{}: 1"), ("hosts", "[all:vars]", "{}=1")])
@@ -92,7 +92,7 @@ def test_a_play_has_its_roles_and_values(inventory: Path, tmp_path: Path) -> Non
         text=True,
         check=False,
     ).stdout
-    assert '"mariadb_galera_max_connections is called `database_max_connections` now."' in said
+    assert '"mariadb_galera_max_connections was renamed to `database_max_connections`."' in said
     assert "got 700 3310" in said, said
     assert "`trivet-agent drain`" in said
     assert "failed=1" in said

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Files that a later Trivet has written: further keys are ignored, and a higher format is not misread."""
+"""Files that a newer Trivet has written: further keys are ignored, and a higher format is not misread."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def test_metrics_details(tmp_path: Path) -> None:
             details.add_error(SimpleNamespace(kind="a", place="b", message="c", stack=""), 1.0)
             assert [row["message"] for row in details.errors(0)] == ["c"]
         connection.execute("PRAGMA user_version = 2")
-    with pytest.raises(AgentError, match="a later Trivet"), open_details(path):
+    with pytest.raises(AgentError, match="a newer Trivet"), open_details(path):
         pass
     assert path.exists()
 
@@ -45,5 +45,5 @@ def test_other_files_of_format_2(tmp_path: Path, monkeypatch: pytest.MonkeyPatch
         lambda: cores.configure(tmp_path.parent, "", None, {tmp_path.name: {"files": {}, "properties": {}}}),
         lego.Order.load,
     ):
-        with pytest.raises((AgentError, cores.SolrError), match="a later Trivet"):
+        with pytest.raises((AgentError, cores.SolrError), match="a newer Trivet"):
             read()

@@ -47,7 +47,7 @@ from trivet.push.settings import CONVERGE_HINT, read_settings
 from trivet.release.build.store import Store
 
 STORED = Path(__file__).parents[2] / "stored" / "0ffdd6b"
-LATER = r"a later Trivet made it \(format 2, this one reads 1\)"
+LATER = r"written by a newer Trivet \(format 2, this version supports 1\)"
 RELEASE, LAB, ACTIVITY = "lab/releases/*/release.json", "lab/old/lab.json", "lab/activities/*.json"
 
 
@@ -132,7 +132,7 @@ def test_a_later_activity_is_listed_as_such(stored: Path) -> None:
     (path,) = stored.glob(ACTIVITY)
     path.with_stem("9").write_text('{"format": 2}')
     later, earlier = activities(path.parent)
-    assert "a later Trivet" in later.verdict and earlier.project == "shop"
+    assert "a newer Trivet" in later.verdict and earlier.project == "shop"
 
 
 def test_a_later_release_is_neither_removed_nor_replaced(stored: Path) -> None:
@@ -154,7 +154,7 @@ def test_a_damaged_journal_hides_no_other(stored: Path, monkeypatch: pytest.Monk
     monkeypatch.setattr(journal, "JOURNAL_DIRECTORY", stored)
     (stored / "damaged.jsonl").write_bytes(b'\xff\n{"seq": 1, "kind": "plan", "plan": null}\n')
     damaged, whole = journal.run_list(argparse.Namespace(), {})["journals"]
-    assert "cannot be read" in damaged["error"] and whole["state"] == "halted"
+    assert "cannot read the journal" in damaged["error"] and whole["state"] == "halted"
 
 
 def kept(path: Path, folder: str) -> None:
@@ -166,7 +166,7 @@ def test_a_later_journal_is_listed_and_not_gone_on_with(stored: Path) -> None:
     path = stored / "resize.jsonl"
     add(path, format=2)
     kept(path, "journals")
-    assert "a later Trivet" in journal.summary("resize", journal.read(path))["error"]
+    assert "a newer Trivet" in journal.summary("resize", journal.read(path))["error"]
     with pytest.raises(ChangeHalted, match=LATER):
         Journal.reopen("shop", "resize", Handle(World()))
 

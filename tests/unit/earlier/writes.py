@@ -10,7 +10,7 @@ from pathlib import Path
 WRITE_CALL = re.compile(
     r"(.*\.)?(replace_file|write_text|write_bytes|write_vault|touch|mkstemp|copyfile|copy2)"
     r"|sqlite3\.connect|(dbm|shelve)\.open|shutil\.copy"
-    r"|(.*[nN]otes(\(.*\))?)\.write|store\.(save|take|taking)"
+    r"|(.*[sS]tate(\(.*\))?)\.write|repository\.(save|upload|start_upload)"
 )
 WRITE_MODE = re.compile(r"[wax][bt+]*([:|]\w*)?|r[bt]?\+b?")
 WRITE_SQL = re.compile(r"(INSERT|REPLACE) INTO |(?<!SHOW )CREATE (OR REPLACE )?TABLE ")

@@ -59,7 +59,9 @@ def test_requests_a_hanging_page_only_once() -> None:
 
     names = [SimpleNamespace(name=name) for name in ("dead", "a", "b")]
     shop = SimpleNamespace(terms=terms_of({"metrics_enabled": True}), label="shop", nodes=names)
-    reader = Reader(SimpleNamespace(environment=shop, agent=agent, at_once=lambda ask, nodes: list(map(ask, nodes))))
+    reader = Reader(
+        SimpleNamespace(environment=shop, agent=agent, in_parallel=lambda ask, nodes: list(map(ask, nodes)))
+    )
     with pytest.raises(RemoteError, match="a timed out"):
         reader.profiled("https://shop.example/")
     assert [name for name, word in asked if word == "profile"] == ["a"]

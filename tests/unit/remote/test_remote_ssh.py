@@ -165,7 +165,7 @@ def test_streams_through_sudo_with_a_password(
         assert process.communicate()[0] == b"from there\n"
     program = (
         "import sys; from trivet.machines.remote import NodeCommand; "
-        "NodeCommand(tuple(sys.argv[2:]), sys.argv[1].encode()).take_over()"
+        "NodeCommand(tuple(sys.argv[2:]), sys.argv[1].encode()).replace_process()"
     )
     words = [sys.executable, "-c", program, command.preface.decode(), *command.words]
     assert subprocess.run(words, input="typed\n", capture_output=True, text=True).stdout == "from there\ntyped\n"

@@ -36,7 +36,7 @@ class Agents:
     def run(self, _node, _words):
         return Mock(reached=True, code=0, output=self.reported)
 
-    def hang_up(self, _node):
+    def disconnect(self, _node):
         pass
 
 

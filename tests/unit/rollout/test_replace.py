@@ -47,10 +47,10 @@ class World:
         assert command == ["test", "-e", "/etc/trivet"]
         return RemoteResult(NODE.name, self.set_up, "", "")
 
-    def want_session(self, node: Node, wanted: bool) -> None:
+    def set_session_enabled(self, node: Node, wanted: bool) -> None:
         assert (node.name, wanted) == (NODE.name, False), "neither the machine nor its agent stays"
 
-    def hang_up(self, node: Node) -> None:
+    def disconnect(self, node: Node) -> None:
         self.done.append(f"hang up on {node.name}")
 
     def provider_for(self, _environment: Environment, tell: Callable[[str], None]) -> World:

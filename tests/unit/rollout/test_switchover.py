@@ -102,7 +102,7 @@ class Agents:
         first = {**said, "in_flight": left, "ended": self.consumers}
         return {node.name: first if node.name == "node-1" else said for node in nodes}
 
-    def at_once(self, question: Callable[[Node], Any], nodes: Iterable[Node]) -> list[Any]:
+    def in_parallel(self, question: Callable[[Node], Any], nodes: Iterable[Node]) -> list[Any]:
         return [question(node) for node in nodes]
 
 

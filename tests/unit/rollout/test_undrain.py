@@ -39,11 +39,11 @@ class World:
             raise self.cold
         return {"done": True, "first_ms": 120.0, "last_ms": 15.0}
 
-    def asked(self, node: Node, words: Sequence[str], _timeout: float) -> RemoteResult:
+    def run_agent(self, node: Node, words: Sequence[str], _timeout: float) -> RemoteResult:
         self.told.append(f"{node.name} {' '.join(words)}")
         return RemoteResult.unreachable(node.name, "no route to host")
 
-    def at_once(self, question: Callable[[Node], Any], nodes: Iterable[Node]) -> list[Any]:
+    def in_parallel(self, question: Callable[[Node], Any], nodes: Iterable[Node]) -> list[Any]:
         return [question(node) for node in nodes]
 
     def restore_node_priority(self, node: str) -> None:

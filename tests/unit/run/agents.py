@@ -35,7 +35,7 @@ class Agents:
     ) -> None:
         return None
 
-    def at_once(self, question: Callable[[Node], Any], nodes: Iterable[Node]) -> list[Any]:
+    def in_parallel(self, question: Callable[[Node], Any], nodes: Iterable[Node]) -> list[Any]:
         return [question(node) for node in nodes]
 
     def agent(self, node: Node, *words: str, timeout: float = 30.0) -> dict[str, Any]:

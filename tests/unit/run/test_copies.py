@@ -34,7 +34,7 @@ class Agents:
         self.kept.setdefault(node.name, []).extend(json.loads(word)["seq"] for word in words[3:])
         return {"stop_requested_by": None}
 
-    def at_once(self, ask: Callable[[Node], Any], nodes: Iterable[Node]) -> list[Any]:
+    def in_parallel(self, ask: Callable[[Node], Any], nodes: Iterable[Node]) -> list[Any]:
         return [ask(node) for node in nodes]
 
 

@@ -28,9 +28,9 @@ from trivet.changes.scaling.journal import (
     open_journal,
     read_completed_plan,
     read_durations,
+    rollout_refusals,
     snapshot,
 )
-from trivet.changes.scaling.journal import rollout_refusals as rolling
 from trivet.changes.scaling.plan import SCALE_IN, SCALE_OUT, InStep, OutStep, ScalePlan, plan_scale_in, plan_scale_out
 from trivet.changes.scaling.record import Progress, WebHost, WebNodeRecord
 from trivet.changes.scaling.steps import ScalingSteps, check_memory, describe_problems
@@ -126,11 +126,11 @@ class _Scaling(Operation):
     def _pending_work(self, record: WebNodeRecord, nodes: Nodes) -> _PendingWork:
         copies = NodeJournals(nodes)
         journals = list_changes(copies.summaries())
-        rollout_refusals = rolling(self._environment, journals)
+        blocking_rollouts = rollout_refusals(self._environment, journals)
         if completed := find_completed_journal(self._environment, journals, copies, self._command()):
-            return _PendingWork(replace(read_completed_plan(completed), refusals=rollout_refusals), completed)
+            return _PendingWork(replace(read_completed_plan(completed), refusals=blocking_rollouts), completed)
         plan = self._build_plan(record)
-        return _PendingWork(replace(plan, refusals=rollout_refusals or self._health_refusals(plan, nodes)))
+        return _PendingWork(replace(plan, refusals=blocking_rollouts or self._health_refusals(plan, nodes)))
 
     def _check_same_nodes(self, shown: ScalePlan, plan: ScalePlan) -> None:
         if plan.names != shown.names:

@@ -235,10 +235,10 @@ def force_state_transfer() -> None:
 
 def reset_backup_state(config: NodeConfig) -> None:
     """Make a backup due immediately, because the old binary logs do not lead to the current data."""
-    notes = BackupState(config)
-    notes.write(LAST, NO_BACKUP)
-    notes.remove(SHIPPED)
-    notes.remove(FAILED)
+    state = BackupState(config)
+    state.write(LAST, NO_BACKUP)
+    state.remove(SHIPPED)
+    state.remove(FAILED)
 
 
 # ---------------------------------------------------------------- files
