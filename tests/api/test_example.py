@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The example of docs/reference/python.md, and the rest of the API on the lab that it leaves: `bin/test api`."""
+"""The example of docs/reference/python.md, and the rest of the API on the lab that it creates: `bin/test api`."""
 
 from __future__ import annotations
 

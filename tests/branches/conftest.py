@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Real branch environments on this machine: `pytest tests/branches`, as root on Debian.
 
-The environments are those of a project of their own, and are removed at the end.
+The environments belong to test projects and are removed at the end.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ PROJECT = "proof"
 SMALL = "small"
 DOMAIN = "branches.test"
 MARK = "mark1"
-"""Name of a table, a file, a key and an index of ``main``, made before ``feature`` was."""
+"""The name of a table, a file, a key and an index that are created in ``main`` before ``feature`` is branched."""
 SQL = "mariadb --batch --skip-column-names store --execute"
 REDIS_CLI = (
     'REDISCLI_AUTH=$(sed -n "s/^requirepass //p" /etc/redis/environment.conf)'
@@ -42,7 +42,7 @@ REDIS_CLI = (
 
 @dataclass
 class Grid:
-    """The environments of the tests, and what they told."""
+    """The test project's environments and their progress output."""
 
     integration: Integration
     lines: list[str] = field(default_factory=list)
@@ -57,19 +57,19 @@ class Grid:
         return self.integration.registry.get(PROJECT, branch)
 
     def ask(self, branch: str, container: str, script: str) -> str:
-        """What a script of a container's root says."""
+        """Run a script as root in a container, and return its output."""
         return Containers(self.get(branch)).run_command(container, ["sh", "-ec", script]).strip()
 
     def tried(self, branch: str, container: str, script: str, *, seconds: float = 30.0) -> bool:
         return Containers(self.get(branch)).try_command(container, ["bash", "-c", script], seconds=seconds)
 
     def page(self, branch: str, path: str = "/") -> tuple[int, str]:
-        found = self.get(branch)
-        return asked(found.address(1), found.host, path)
+        environment = self.get(branch)
+        return asked(environment.address(1), environment.host, path)
 
 
 def asked(address: str, host: str, path: str = "/") -> tuple[int, str]:
-    """Status and text of a page; 0 when nobody answers."""
+    """Return the status and text of a page. The status is 0 if there is no response."""
     connection = http.client.HTTPConnection(address, NGINX_PORT.default, timeout=10)
     try:
         connection.request("GET", path, headers={"Host": host})
@@ -82,7 +82,7 @@ def asked(address: str, host: str, path: str = "/") -> tuple[int, str]:
 
 
 class Notes:
-    """Environments of a small application, which tells its text and how often it was deployed."""
+    """Environments of a small application whose page shows a text and the number of deploys."""
 
     def __init__(self, integration: Integration, project: str, folder: Path) -> None:
         self.integration = integration
@@ -91,14 +91,14 @@ class Notes:
         self.lines: list[str] = []
 
     def source(self, text: str, hook: str = "php pub/index.php deploy") -> Path:
-        """The project with another text, or another deploy hook."""
-        made = self.folder / str(abs(hash((text, hook))))
-        if not made.exists():
-            shutil.copytree(collection_root() / "tests" / "applications" / "note", made)
-            (made / "pub" / "text.txt").write_text(text, encoding="utf-8")
-            file = made / ".magento.app.yaml"
+        """Return a copy of the project with this text and deploy hook."""
+        project = self.folder / str(abs(hash((text, hook))))
+        if not project.exists():
+            shutil.copytree(collection_root() / "tests" / "applications" / "note", project)
+            (project / "pub" / "text.txt").write_text(text, encoding="utf-8")
+            file = project / ".magento.app.yaml"
             file.write_text(file.read_text().replace("php pub/index.php deploy", hook), encoding="utf-8")
-        return made
+        return project
 
     def push(self, branch: str, source: str | Path) -> BranchEnvironment:
         folder = self.source(source) if isinstance(source, str) else source
@@ -111,25 +111,25 @@ class Notes:
         return self.integration.registry.get(self.project, branch)
 
     def ask(self, branch: str, script: str) -> str:
-        """What a script of the application's root says."""
+        """Run a script as root in the application container, and return its output."""
         return Containers(self.get(branch)).run_command("app", ["sh", "-ec", script]).strip()
 
     def page(self, branch: str) -> str:
-        found = self.get(branch)
-        return asked(found.address(1), found.host)[1].strip()
+        environment = self.get(branch)
+        return asked(environment.address(1), environment.host)[1].strip()
 
     def remove(self) -> None:
-        for found in self.integration.registry.list(self.project):
-            self.integration.delete(self.project, found.branch)
+        for environment in self.integration.registry.list(self.project):
+            self.integration.delete(self.project, environment.branch)
 
 
 def things(integration: Integration) -> dict[str, list[str]]:
-    """All that environments are made of, on this machine."""
+    """List the Incus resources and files of all environments on this machine."""
 
     def listed(*words: str) -> list[str]:
-        found = run(["incus", *words, "--format", "csv"]).splitlines()
-        # What templates, builds and labs have is in Incus' own project.
-        return sorted(line for line in found if re.match(r"trivet-(?!build|scratch)", line))
+        lines = run(["incus", *words, "--format", "csv"]).splitlines()
+        # Templates, builds and labs use the default Incus project.
+        return sorted(line for line in lines if re.match(r"trivet-(?!build|scratch)", line))
 
     return {
         "projects": listed("project", "list", "--columns", "n"),
@@ -142,10 +142,10 @@ def things(integration: Integration) -> dict[str, list[str]]:
 
 
 def until(happened: Callable[[], bool], seconds: float) -> float:
-    """Seconds until something has happened; fails when it does not in time."""
+    """Wait for a condition and return the elapsed seconds. Fail on timeout."""
     began = time.monotonic()
     while not happened():
-        assert time.monotonic() - began < seconds, "it did not happen in time"
+        assert time.monotonic() - began < seconds, "timed out waiting for the condition"
         time.sleep(0.05)
     return time.monotonic() - began
 
@@ -159,18 +159,18 @@ def directory(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def grid(directory: Path) -> Iterator[Grid]:
     prepare(print)
     os.environ |= {"TRIVET_RELEASES": str(directory / "built"), "TRIVET_ENVIRONMENTS": str(directory / "kept")}
-    made = Grid(Integration(directory / "kept", Settings(domain=DOMAIN, most_active=3, outbound=False)))
+    test_grid = Grid(Integration(directory / "kept", Settings(domain=DOMAIN, most_active=3, outbound=False)))
     try:
-        yield made
+        yield test_grid
     finally:
-        for found in made.integration.registry.list(PROJECT):
-            made.integration.delete(PROJECT, found.branch)
+        for environment in test_grid.integration.registry.list(PROJECT):
+            test_grid.integration.delete(PROJECT, environment.branch)
         del os.environ["TRIVET_RELEASES"], os.environ["TRIVET_ENVIRONMENTS"]
 
 
 @pytest.fixture(scope="session")
 def shop(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The demonstration shop, in a folder of its own."""
+    """A copy of the demo shop."""
     folder = tmp_path_factory.mktemp("project") / "shop"
     shutil.copytree(collection_root() / "demo" / "store", folder)
     return folder
@@ -178,13 +178,13 @@ def shop(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="session")
 def main(grid: Grid, shop: Path) -> BranchEnvironment:
-    """The environment of the branch main, pushed."""
+    """The environment of the branch ``main``."""
     return grid.push("main", shop)
 
 
 @pytest.fixture(scope="session")
 def feature(grid: Grid, main: BranchEnvironment) -> BranchEnvironment:
-    """A branch of main, for all tests."""
+    """A branch of ``main`` that all tests share."""
     grid.ask("main", "mysql", f'{SQL} "CREATE TABLE {MARK} AS SELECT seq FROM seq_1_to_1000"')
     grid.ask("main", "app", f"echo {MARK} >/srv/shared/store/pub/media/{MARK}.txt")
     grid.ask("main", "redis-session", f"{REDIS_CLI} set {MARK} kept")
@@ -196,11 +196,11 @@ def feature(grid: Grid, main: BranchEnvironment) -> BranchEnvironment:
 
 @pytest.fixture(scope="session")
 def note(grid: Grid, directory: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Notes]:
-    """The small application, served in the environment ``main``."""
+    """The small application, deployed to ``main``."""
     settings = Settings(domain=DOMAIN, outbound=False)
-    made = Notes(Integration(directory / "kept", settings), SMALL, tmp_path_factory.mktemp("note"))
+    notes = Notes(Integration(directory / "kept", settings), SMALL, tmp_path_factory.mktemp("note"))
     try:
-        made.push("main", "first")
-        yield made
+        notes.push("main", "first")
+        yield notes
     finally:
-        made.remove()
+        notes.remove()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A branch is an environment: made, copied, kept apart from others, put to sleep, removed without a trace."""
+"""Branch environments: creation, copying, isolation, pausing and removal."""
 
 from __future__ import annotations
 
@@ -31,47 +31,49 @@ from trivet.node.specs.application import STORE
 from trivet.node.specs.web import NGINX_PORT
 
 
-def test_a_push_makes_an_environment_that_serves(grid: Grid, main: BranchEnvironment) -> None:
+def test_push_creates_a_working_environment(grid: Grid, main: BranchEnvironment) -> None:
     status, page = grid.page("main")
     assert status == 200 and "</html>" in page
     assert grid.page("main", "/health_check.php")[0] == 200
     assert grid.get("main").release == main.release
-    told = "\n".join(grid.lines)
-    assert "Executing deploy hook for application store" in told
+    output = "\n".join(grid.lines)
+    assert "Executing deploy hook for application store" in output
 
 
-def test_the_application_has_the_variables_of_its_branch(grid: Grid, main: BranchEnvironment) -> None:
-    said = grid.ask(
+def test_application_has_the_variables_of_its_branch(grid: Grid, main: BranchEnvironment) -> None:
+    output = grid.ask(
         "main", "app", "trivet-agent application shell -- printenv MAGENTO_CLOUD_BRANCH MAGENTO_CLOUD_PROJECT"
     )
-    assert said.split() == ["main", "main"]
+    assert output.split() == ["main", "main"]
 
 
-def test_a_branch_has_all_data_of_its_parent_and_keeps_its_own(
+def test_branch_gets_an_independent_copy_of_its_parents_data(
     grid: Grid, main: BranchEnvironment, feature: BranchEnvironment
 ) -> None:
     own = feature.branch
     assert grid.ask(own, "mysql", f'{SQL} "SELECT COUNT(*) FROM {MARK}"') == "1000"
     assert grid.ask(own, "app", f"cat /srv/shared/store/pub/media/{MARK}.txt") == MARK
     assert grid.ask(own, "redis-session", f"{REDIS_CLI} get {MARK}") == "kept"
-    found = f"import urllib.request as u; print(u.urlopen('http://opensearch.internal:9200/{MARK}/_count').read())"
-    # The engine answers before it has opened all its indexes.
-    until(lambda: grid.tried(own, "app", f'python3 -c "{found}" | grep -F \'"count":1\''), 60)
+    count_script = (
+        f"import urllib.request as u; print(u.urlopen('http://opensearch.internal:9200/{MARK}/_count').read())"
+    )
+    # The search engine responds before it has opened all its indexes.
+    until(lambda: grid.tried(own, "app", f'python3 -c "{count_script}" | grep -F \'"count":1\''), 60)
     grid.ask(own, "mysql", f'{SQL} "DROP TABLE {MARK}"')
     assert grid.ask("main", "mysql", f'{SQL} "SELECT COUNT(*) FROM {MARK}"') == "1000"
     assert grid.page(own)[0] == grid.page("main")[0] == 200
 
 
 def answer(found: BranchEnvironment, path: str, below: str = "") -> tuple[int, Message]:
-    """Status and headers of a page, asked as the router asks, for a host of its own or one below it."""
+    """Request a page as the router does, for the environment's host or a subdomain. Return the status and headers."""
     connection = http.client.HTTPConnection(found.address(1), NGINX_PORT.default, timeout=10)
     connection.request("GET", path, headers={"Host": f"{below}{found.host}", "X-Forwarded-Proto": "http"})
-    said = connection.getresponse()
-    said.read()
-    return said.status, said.headers
+    response = connection.getresponse()
+    response.read()
+    return response.status, response.headers
 
 
-def test_the_routes_of_an_environment_keep_and_redirect(note: Notes) -> None:
+def test_routes_cache_and_redirect(note: Notes) -> None:
     main = note.get("main")
     assert [answer(main, "/kept")[1]["X-Cache"] for _ in range(2)] == ["MISS", "HIT"]
     status, headers = answer(main, "/old?a=1")
@@ -80,19 +82,19 @@ def test_the_routes_of_an_environment_keep_and_redirect(note: Notes) -> None:
     assert (status, headers["Location"]) == (301, f"http://{main.host}/page")
 
 
-# ------------------------------------------------------------------------------------------------ kept apart
+# ------------------------------------------------------------------------------------------------ isolation
 
 
 def reaches(found: BranchEnvironment, address: str, port: int) -> bool:
     return Containers(found).try_command("app", ["timeout", "2", "bash", "-c", f"echo >/dev/tcp/{address}/{port}"])
 
 
-def test_an_application_reaches_its_own_services_alone(
+def test_application_reaches_only_its_own_services(
     grid: Grid, main: BranchEnvironment, feature: BranchEnvironment
 ) -> None:
     with socket.create_server(("0.0.0.0", 0)) as listening:
         port = listening.getsockname()[1]
-        # The port is open: this machine itself reaches it under that very address.
+        # Prove that the port is open: the host can connect to the same address.
         socket.create_connection((feature.gateway, port), timeout=3).close()
         assert not reaches(feature, feature.gateway, port)
         assert not reaches(feature, main.gateway, port)
@@ -103,7 +105,7 @@ def test_an_application_reaches_its_own_services_alone(
     assert not reaches(feature, "169.254.169.254", 80)
 
 
-def test_containers_are_unprivileged_and_have_id_maps_of_their_own(
+def test_containers_are_unprivileged_and_have_separate_id_maps(
     grid: Grid, main: BranchEnvironment, feature: BranchEnvironment
 ) -> None:
     ranges = []
@@ -115,16 +117,16 @@ def test_containers_are_unprivileged_and_have_id_maps_of_their_own(
     assert len(set(ranges)) == len(ranges)
 
 
-def test_its_root_cannot_change_its_release(grid: Grid, main: BranchEnvironment) -> None:
+def test_container_root_cannot_modify_the_release(grid: Grid, main: BranchEnvironment) -> None:
     place = f"/srv/releases/{main.release}"
     assert grid.tried("main", "app", f"test -f {place}/app/pub/index.php")
     assert not grid.tried("main", "app", f"touch {place}/app/pub/index.php")
     assert not grid.tried("main", "app", f"mount -o remount,rw {place}")
-    # Apart from the container itself, which would go on without its release.
+    # Use a separate mount namespace, so that the container keeps its release.
     assert not grid.tried("main", "app", f"unshare --mount sh -c 'umount {place} && touch {place}/app/pub/index.php'")
 
 
-def test_a_fork_bomb_and_a_full_memory_end_in_their_container(
+def test_fork_bomb_and_memory_exhaustion_are_contained(
     grid: Grid, main: BranchEnvironment, feature: BranchEnvironment
 ) -> None:
     bomb = "for n in $(seq 1 3000); do sleep 8 & done; wait"
@@ -140,10 +142,10 @@ def test_a_fork_bomb_and_a_full_memory_end_in_their_container(
     assert grid.page("main")[0] == 200
 
 
-# ------------------------------------------------------------------------------------------------ what fails
+# ------------------------------------------------------------------------------------------------ failures
 
 
-def test_a_failing_deploy_hook_leaves_what_served(note: Notes) -> None:
+def test_failing_deploy_hook_keeps_the_active_release(note: Notes) -> None:
     before, page = note.get("main"), note.page("main")
     with pytest.raises(ChangeHalted, match="failed with status code 7"):
         note.push("main", note.source("broken", "echo no way; exit 7"))
@@ -153,14 +155,14 @@ def test_a_failing_deploy_hook_leaves_what_served(note: Notes) -> None:
     assert note.ask("main", "ls /etc/nginx/trivet").split() == ["serving.conf"]
 
 
-def test_a_new_environment_that_fails_leaves_nothing(note: Notes) -> None:
+def test_failed_new_environment_is_cleaned_up(note: Notes) -> None:
     before = things(note.integration)
     with pytest.raises(ChangeHalted):
         note.push("broken", note.source("broken", "false"))
     assert things(note.integration) == before
 
 
-def test_wrong_files_and_services_are_told_before_anything_is_made(grid: Grid, shop: Path, tmp_path: Path) -> None:
+def test_invalid_configuration_is_rejected_before_anything_is_created(grid: Grid, shop: Path, tmp_path: Path) -> None:
     before = things(grid.integration)
     broken = tmp_path / "broken"
     shutil.copytree(shop, broken)
@@ -174,7 +176,7 @@ def test_wrong_files_and_services_are_told_before_anything_is_made(grid: Grid, s
     assert things(grid.integration) == before
 
 
-def test_more_than_the_limit_is_refused_by_name(
+def test_exceeding_the_limit_lists_the_active_environments(
     grid: Grid, main: BranchEnvironment, feature: BranchEnvironment
 ) -> None:
     before = things(grid.integration)
@@ -184,7 +186,7 @@ def test_more_than_the_limit_is_refused_by_name(
     assert things(grid.integration) == before
 
 
-def test_a_branch_there_is_and_a_parent_there_is_not(
+def test_rejects_an_existing_branch_and_an_unknown_parent(
     grid: Grid, main: BranchEnvironment, feature: BranchEnvironment
 ) -> None:
     with pytest.raises(InputError, match="already has an environment named feature/Ünö"):
@@ -198,8 +200,8 @@ import sys
 from pathlib import Path
 from trivet.branches.lifecycle import Integration
 from trivet.branches.settings import Settings
-made = Integration(Path(sys.argv[1]), Settings(domain="branches.test", outbound=False))
-made.branch("small", "killed", "main", lambda line: print(line, flush=True))
+integration = Integration(Path(sys.argv[1]), Settings(domain="branches.test", outbound=False))
+integration.branch("small", "killed", "main", lambda line: print(line, flush=True))
 """
 
 
@@ -212,7 +214,9 @@ made.branch("small", "killed", "main", lambda line: print(line, flush=True))
         "Executing deploy hook",
     ],
 )
-def test_a_killed_command_harms_nobody_and_the_next_one_works(note: Notes, word: str, directory: Path) -> None:
+def test_killed_branch_command_leaves_the_parent_intact_and_can_be_repeated(
+    note: Notes, word: str, directory: Path
+) -> None:
     page, program = note.page("main"), [sys.executable, "-c", CALL, str(directory / "kept")]
     with subprocess.Popen(
         program, stdout=subprocess.PIPE, text=True, env={**os.environ}, start_new_session=True
@@ -231,13 +235,13 @@ def test_a_killed_command_harms_nobody_and_the_next_one_works(note: Notes, word:
         note.integration.delete(SMALL, "killed")
 
 
-# ------------------------------------------------------------------------------------------------ sleep, removal
+# ------------------------------------------------------------------------------------------------ pause, removal
 
 
-def test_it_sleeps_and_wakes_with_what_it_had_and_for_its_crons(note: Notes) -> None:
+def test_pause_keeps_data_and_resumes_for_crons(note: Notes) -> None:
     page, minute = note.page("main"), int(time.time()) // 60
     counts = "/srv/shared/note/var/counts"
-    # As if the last run of its cron were longer ago.
+    # Pretend that the cron job last ran a minute ago.
     note.ask("main", f"cd /srv/shared/{STORE} && rm -rf {CLAIMS} && echo {minute - 1} >{DONE} && rm -f {counts}")
     note.integration.idle_controller.pause(SMALL, "main")
     assert set(note.integration.containers(SMALL, "main").values()) == {"Stopped"}
@@ -250,11 +254,11 @@ def test_it_sleeps_and_wakes_with_what_it_had_and_for_its_crons(note: Notes) -> 
     began = time.monotonic()
     note.integration.idle_controller.resume(SMALL, "main")
     until(lambda: note.page("main") == page, 30)
-    print(f"its crons were done after {seconds:.1f} s; awake after {time.monotonic() - began:.1f} s")
+    print(f"its crons were done after {seconds:.1f} s; resumed after {time.monotonic() - began:.1f} s")
     assert note.ask("main", f"head -n 1 {counts}") == page
 
 
-def test_an_inactive_one_has_no_containers_and_no_data(note: Notes) -> None:
+def test_inactive_environment_has_no_containers_or_data(note: Notes) -> None:
     before = things(note.integration)
     note.branch("idle")
     try:
@@ -272,7 +276,7 @@ def test_an_inactive_one_has_no_containers_and_no_data(note: Notes) -> None:
 # ------------------------------------------------------------------------------------------------ data
 
 
-def test_a_snapshot_brings_all_data_back(grid: Grid, main: BranchEnvironment, feature: BranchEnvironment) -> None:
+def test_snapshot_restores_all_data(grid: Grid, main: BranchEnvironment, feature: BranchEnvironment) -> None:
     mark = f"kept{time.time_ns()}"
     file = f"/srv/shared/store/pub/media/{mark}.txt"
     grid.ask(feature.branch, "mysql", f'{SQL} "CREATE TABLE {mark} AS SELECT 7 AS seven"')
@@ -290,7 +294,7 @@ def test_a_snapshot_brings_all_data_back(grid: Grid, main: BranchEnvironment, fe
     assert grid.page(feature.branch)[0] == 200
 
 
-def test_data_come_anew_from_the_parent(grid: Grid, main: BranchEnvironment, feature: BranchEnvironment) -> None:
+def test_sync_replaces_data_with_the_parents(grid: Grid, main: BranchEnvironment, feature: BranchEnvironment) -> None:
     mark = f"later{time.time_ns()}"
     grid.ask(feature.branch, "mysql", f'{SQL} "CREATE TABLE own AS SELECT 1 AS one"')
     grid.ask("main", "mysql", f'{SQL} "CREATE TABLE {mark} AS SELECT 8 AS eight"')
@@ -314,7 +318,7 @@ def test_data_come_anew_from_the_parent(grid: Grid, main: BranchEnvironment, fea
         grid.ask("main", "mysql", f'{SQL} "DROP TABLE {mark}"')
 
 
-def test_a_push_replaces_the_agent_of_an_earlier_trivet(note: Notes) -> None:
+def test_push_replaces_an_outdated_agent(note: Notes) -> None:
     assert "  updating the agent" not in note.lines
     program = "cd /tmp; echo 'raise SystemExit(1)' >__main__.py"
     note.ask("main", f"{program}; python3 -m zipfile --create /usr/local/lib/trivet/agent.pyz __main__.py")
@@ -323,7 +327,7 @@ def test_a_push_replaces_the_agent_of_an_earlier_trivet(note: Notes) -> None:
     assert note.page("main").startswith("later")
 
 
-def test_a_push_adds_a_service_and_refuses_to_change_one(note: Notes) -> None:
+def test_push_adds_a_service_but_cannot_change_its_type(note: Notes) -> None:
     more = note.source("more")
     services, file = more / ".magento" / "services.yaml", more / ".magento.app.yaml"
     text = services.read_text()
@@ -340,7 +344,7 @@ def test_a_push_adds_a_service_and_refuses_to_change_one(note: Notes) -> None:
         note.push("main", more)
 
 
-def test_its_debian_is_that_of_its_php(note: Notes, main: BranchEnvironment) -> None:
+def test_debian_release_follows_the_php_version(note: Notes, main: BranchEnvironment) -> None:
     assert (note.get("main").debian, main.debian) == ("bookworm", "trixie")
     newer = note.source("newer")
     file = newer / ".magento.app.yaml"
@@ -351,7 +355,7 @@ def test_its_debian_is_that_of_its_php(note: Notes, main: BranchEnvironment) -> 
     assert note.page("main") == page
 
 
-def test_a_build_has_the_variables_of_builds_and_the_application_has_not(note: Notes) -> None:
+def test_build_variables_are_set_only_during_the_build(note: Notes) -> None:
     main, folder = note.get("main"), note.source("built")
     set_variable(main, "build:COLOUR", "blue", sensitive=False)
     note.integration.registry.save(main)
@@ -367,7 +371,7 @@ def test_a_build_has_the_variables_of_builds_and_the_application_has_not(note: N
     assert "MAGENTO_CLOUD_BRANCH" in names and "COLOUR" not in names
 
 
-def test_a_wait_in_a_container_ends_with_the_success_or_the_time(main: BranchEnvironment) -> None:
+def test_wait_until_ends_on_success_or_timeout(main: BranchEnvironment) -> None:
     containers = Containers(main)
     third = 'echo >>"$1"; test "$(wc -l <"$1")" -ge 3'
     assert containers.wait_until("app", ["sh", "-c", third, "sh", "/run/a name; with $blanks"], 30)

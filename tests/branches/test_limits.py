@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What one environment does to itself, the others do not feel: a full disk, and every core that it can get."""
+"""An environment that fills its disk or uses every CPU core does not affect the others."""
 
 from __future__ import annotations
 
@@ -11,21 +11,21 @@ from tests.branches.conftest import Grid
 from trivet.branches.containers import IMAGE_MIB
 from trivet.branches.state import BranchEnvironment
 
-ASKED = 60
-SLOWER = 2.0
+REQUESTS = 60
+MAX_SLOWDOWN = 2.0
 
 
 def latency(grid: Grid, branch: str) -> float:
-    """The median of the seconds in which a page comes; each must."""
+    """Return the median response time of a page, in seconds. Every request must succeed."""
     seconds = []
-    for _ in range(ASKED):
+    for _ in range(REQUESTS):
         began = time.monotonic()
         assert grid.page(branch, "/health_check.php")[0] == 200
         seconds.append(time.monotonic() - began)
     return statistics.median(seconds)
 
 
-def test_a_full_disk_ends_in_its_container(grid: Grid, main: BranchEnvironment, feature: BranchEnvironment) -> None:
+def test_full_disk_is_contained(grid: Grid, main: BranchEnvironment, feature: BranchEnvironment) -> None:
     # `disk` of the demo shop is 2048.
     fill = f"dd if=/dev/zero of=/srv/shared/store/pub/media/full bs=1M count={IMAGE_MIB + 2048}"
     try:
@@ -39,7 +39,7 @@ def test_a_full_disk_ends_in_its_container(grid: Grid, main: BranchEnvironment, 
     assert grid.page(feature.branch)[0] == 200
 
 
-def test_every_core_taken_leaves_others_their_latency(
+def test_cpu_load_does_not_slow_down_other_environments(
     grid: Grid, main: BranchEnvironment, feature: BranchEnvironment
 ) -> None:
     before = latency(grid, "main")
@@ -54,4 +54,4 @@ def test_every_core_taken_leaves_others_their_latency(
         burning.join(timeout=90)
     after = latency(grid, "main")
     print(f"a page takes {before * 1000:.0f} ms, {beside * 1000:.0f} ms beside eight busy loops, {after * 1000:.0f} ms")
-    assert beside <= SLOWER * max(before, after)
+    assert beside <= MAX_SLOWDOWN * max(before, after)

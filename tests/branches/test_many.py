@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Names that hurt, pushes that are killed, many at once, and many after one another."""
+"""Unusual branch names, and killed, concurrent and repeated pushes."""
 
 from __future__ import annotations
 
@@ -25,14 +25,14 @@ NAMES = ("feature/UPPER/Ünö-日本", "production", "production-2", "x" * 200)
 
 @pytest.fixture
 def notes(grid: Grid, directory: Path, tmp_path: Path) -> Iterator[Notes]:
-    made = Notes(Integration(directory / "kept", Settings(domain=DOMAIN, outbound=False)), PROJECT, tmp_path)
+    environments = Notes(Integration(directory / "kept", Settings(domain=DOMAIN, outbound=False)), PROJECT, tmp_path)
     try:
-        yield made
+        yield environments
     finally:
-        made.remove()
+        environments.remove()
 
 
-def test_names_that_hurt_are_environments_of_their_own(notes: Notes) -> None:
+def test_unusual_names_get_separate_environments(notes: Notes) -> None:
     notes.push(NAMES[0], "first")
     for name in NAMES[1:]:
         notes.branch(name, NAMES[0])
@@ -51,13 +51,13 @@ from pathlib import Path
 from trivet.changes.deploy.source import Source
 from trivet.branches.lifecycle import Integration
 from trivet.branches.settings import Settings
-made = Integration(Path(sys.argv[1]), Settings(domain="branches.test", outbound=False))
-made.push("many", "main", Source(Path(sys.argv[2])), lambda line: print(line, flush=True))
+integration = Integration(Path(sys.argv[1]), Settings(domain="branches.test", outbound=False))
+integration.push("many", "main", Source(Path(sys.argv[2])), lambda line: print(line, flush=True))
 """
 
 
 @pytest.mark.long
-def test_a_push_that_is_killed_in_any_phase_leaves_what_served(notes: Notes, directory: Path) -> None:
+def test_killed_push_keeps_the_active_release(notes: Notes, directory: Path) -> None:
     notes.push("main", "zero")
     deploys, before = 1, "zero"
     phases = {
@@ -69,23 +69,23 @@ def test_a_push_that_is_killed_in_any_phase_leaves_what_served(notes: Notes, dir
     }
     for number, (phase, hooks) in enumerate(phases.items()):
         text = f"killed {number}"
-        words = [sys.executable, "-c", PUSH, str(directory / "kept"), str(notes.source(text))]
-        with subprocess.Popen(words, stdout=subprocess.PIPE, text=True, start_new_session=True) as push:
+        command = [sys.executable, "-c", PUSH, str(directory / "kept"), str(notes.source(text))]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, start_new_session=True) as push:
             assert push.stdout is not None
             assert any(phase in line for line in push.stdout), phase
             os.killpg(push.pid, signal.SIGKILL)
-        # What the container was asked last goes to its end: the hook, or the switch.
-        told = {before, text} if phase == "Opening application" else {before}
+        # The last command sent to the container, the hook or the switch, still completes.
+        allowed = {before, text} if phase == "Opening application" else {before}
         served = notes.page("main").rpartition(" ")
-        assert served[0] in told, phase
+        assert served[0] in allowed, phase
         assert deploys <= int(served[2]) <= deploys + hooks, phase
         notes.push("main", f"after {number}")
         before, deploys = f"after {number}", int(notes.page("main").rpartition(" ")[2])
         assert notes.page("main").startswith(before)
 
 
-def begun(notes: Notes, pool: ThreadPoolExecutor, branch: str, text: str) -> Future[BranchEnvironment]:
-    """Begin a push, and wait until it has a number in the turn of its branch."""
+def start_push(notes: Notes, pool: ThreadPoolExecutor, branch: str, text: str) -> Future[BranchEnvironment]:
+    """Start a push, and wait until it is in its branch's queue."""
     folder, turns = notes.integration.registry.directory, f"{environment_id(PROJECT, branch)}.turn.*"
     before = set(folder.glob(turns))
     push = pool.submit(notes.push, branch, text)
@@ -94,20 +94,20 @@ def begun(notes: Notes, pool: ThreadPoolExecutor, branch: str, text: str) -> Fut
 
 
 def push_at_once(notes: Notes, number: int, branches: int) -> None:
-    """Begin pushes without waiting for their ends; each branch has all of its own then, and serves the last."""
+    """Push concurrently, and assert that each branch deploys all its pushes and ends with the last one."""
     texts: dict[str, list[str]] = {}
     pushes = []
     with ThreadPoolExecutor(max_workers=number) as pool:
         for count in range(number):
             branch, text = f"b{count % branches}", f"text {count}"
-            pushes.append(begun(notes, pool, branch, text))
+            pushes.append(start_push(notes, pool, branch, text))
             texts.setdefault(branch, []).append(text)
     assert [push.result().branch for push in pushes] == [f"b{count % branches}" for count in range(number)]
     wanted = {name: f"{pushed[-1]} {len(pushed)}" for name, pushed in texts.items()}
     assert {name: notes.page(name) for name in texts} == wanted
 
 
-def test_pushes_at_once_end_in_their_order(notes: Notes) -> None:
+def test_concurrent_pushes_deploy_in_order(notes: Notes) -> None:
     before = things(notes.integration)
     push_at_once(notes, 4, 2)
     notes.remove()
@@ -115,7 +115,7 @@ def test_pushes_at_once_end_in_their_order(notes: Notes) -> None:
 
 
 @pytest.mark.long
-def test_ten_pushes_at_once_to_eight_branches_end_in_their_order(notes: Notes) -> None:
+def test_ten_concurrent_pushes_to_eight_branches_deploy_in_order(notes: Notes) -> None:
     before = things(notes.integration)
     push_at_once(notes, 10, 8)
     notes.remove()
@@ -124,7 +124,7 @@ def test_ten_pushes_at_once_to_eight_branches_end_in_their_order(notes: Notes) -
 
 @pytest.mark.piece(number=2)
 @pytest.mark.long
-def test_a_hundred_pushes_leave_nothing_behind(notes: Notes) -> None:
+def test_hundred_pushes_leak_no_resources(notes: Notes) -> None:
     nothing = things(notes.integration)
     notes.push("main", "text")
     before = things(notes.integration)
@@ -132,6 +132,6 @@ def test_a_hundred_pushes_leave_nothing_behind(notes: Notes) -> None:
         notes.push("main", f"text {number % 7}")
         assert notes.page("main") == f"text {number % 7} {number + 2}"
     after = things(notes.integration)
-    assert {name: len(found) for name, found in after.items()} == {name: len(found) for name, found in before.items()}
+    assert {name: len(names) for name, names in after.items()} == {name: len(names) for name, names in before.items()}
     notes.remove()
     assert things(notes.integration) == nothing

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a developer types for a branch: the commands that nodes have, in the containers of its environment."""
+"""The commands that access an application on nodes also work for a branch environment."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ TRIVET = str(Path(sys.executable).with_name("trivet"))
 
 
 def trivet(*words: str, stdin: str = "", code: int = 0) -> str:
-    """What a command prints that must end with an exit code; with its standard error when that is not 0."""
-    done = subprocess.run([TRIVET, *words], input=stdin, capture_output=True, text=True, timeout=300, check=False)
-    assert done.returncode == code, done.stderr
-    return done.stdout if code == 0 else done.stderr
+    """Run a command and assert its exit code. Return its standard output, or its standard error if it fails."""
+    result = subprocess.run([TRIVET, *words], input=stdin, capture_output=True, text=True, timeout=300, check=False)
+    assert result.returncode == code, result.stderr
+    return result.stdout if code == 0 else result.stderr
 
 
-def test_a_branch_is_entered_by_the_words_of_nodes(grid: Grid, main: BranchEnvironment, tmp_path: Path) -> None:
+def test_ssh_db_relationships_and_logs_work_for_a_branch(grid: Grid, main: BranchEnvironment, tmp_path: Path) -> None:
     name = f"{PROJECT}:main"
     assert trivet("ssh", name, "--", "printenv", "MAGENTO_CLOUD_BRANCH").strip() == "main"
     assert trivet("ssh", main.id, "--", "id", "--user", "--name").strip() == "app"
@@ -35,14 +35,14 @@ def test_a_branch_is_entered_by_the_words_of_nodes(grid: Grid, main: BranchEnvir
     file = tmp_path / "main.sql.gz"
     trivet("db", "dump", name, "--file", str(file))
     assert "CREATE TABLE" in gzip.decompress(file.read_bytes()).decode(errors="replace")
-    (found,) = (json.loads(trivet("relationships", name, "--json"))["database"],)
-    assert found["host"] == "mysql.internal" and "password" not in found
+    (database,) = (json.loads(trivet("relationships", name, "--json"))["database"],)
+    assert database["host"] == "mysql.internal" and "password" not in database
     grid.page("main", "/")
     # nginx writes its log every five seconds.
     until(lambda: '"GET / ' in trivet("logs", name, "access"), 15)
 
 
-def test_files_go_into_a_mount_and_come_back(grid: Grid, main: BranchEnvironment, tmp_path: Path) -> None:
+def test_mount_upload_and_download(grid: Grid, main: BranchEnvironment, tmp_path: Path) -> None:
     name = f"{PROJECT}:main"
     assert {item["path"] for item in json.loads(trivet("mount", "list", name, "--json"))} >= {"pub/media"}
     (tmp_path / "up").mkdir()
@@ -53,7 +53,7 @@ def test_files_go_into_a_mount_and_come_back(grid: Grid, main: BranchEnvironment
     assert "has no mount src" in trivet("mount", "upload", name, "src", str(tmp_path / "up"), code=2)
 
 
-def test_a_branch_has_the_variables_of_its_parent_after_a_deploy(
+def test_branch_inherits_variables_after_a_deploy(
     grid: Grid, main: BranchEnvironment, feature: BranchEnvironment
 ) -> None:
     parent, child = f"{PROJECT}:main", f"{PROJECT}:{feature.branch}"
@@ -72,7 +72,7 @@ def test_a_branch_has_the_variables_of_its_parent_after_a_deploy(
 
 
 @pytest.mark.long
-def test_an_inactive_branch_comes_back_with_its_own_release_and_the_data_of_its_parent(
+def test_activation_uses_the_own_release_and_the_parents_data(
     grid: Grid, main: BranchEnvironment, feature: BranchEnvironment, shop: Path
 ) -> None:
     (shop / "pub" / "assets" / "own.txt").write_text("own", encoding="utf-8")
@@ -83,9 +83,9 @@ def test_an_inactive_branch_comes_back_with_its_own_release_and_the_data_of_its_
     mark = f"seen{time.time_ns()}"
     grid.integration.deactivate(PROJECT, feature.branch)
     grid.ask("main", "app", f"echo {mark} >/srv/shared/store/pub/media/{mark}.txt")
-    made = grid.integration.activate(PROJECT, feature.branch, grid.lines.append)
-    assert made.release == own != main.release
-    assert made.parent == "main"
+    activated = grid.integration.activate(PROJECT, feature.branch, grid.lines.append)
+    assert activated.release == own != main.release
+    assert activated.parent == "main"
     assert grid.page(feature.branch, "/assets/own.txt") == (200, "own")
     assert grid.ask(feature.branch, "app", f"cat /srv/shared/store/pub/media/{mark}.txt") == mark
     with pytest.raises(InputError, match="is already active"):

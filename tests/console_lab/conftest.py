@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The console of a lab with a grid machine: `bin/test console-lab`.
 
-TRIVET_CONSOLE_LAB names a lab that is converged already, and stays as it is but for what a test does. Without it, the
-lab with every feature is used.
+TRIVET_CONSOLE_LAB names an already converged lab to reuse. The default is the lab with every feature.
 """
 
 from __future__ import annotations

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet console ENV`` as a process, and an operator who uses it."""
+"""Run ``trivet console ENV`` and use it as an operator."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ class Console:
         self.name, self.port = name, free_port()
 
     def start(self) -> str:
-        words = ["trivet", "console", self.name, "--port", str(self.port)]
-        self.process = subprocess.Popen(words, stdout=subprocess.PIPE, text=True, start_new_session=True)
+        command = ["trivet", "console", self.name, "--port", str(self.port)]
+        self.process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True, start_new_session=True)
         return self.process.stdout.readline().strip()
 
     def end(self, by: signal.Signals) -> int:
@@ -33,7 +33,7 @@ class Console:
 
     @contextmanager
     def visited(self) -> Iterator[Visitor]:
-        """Start it, and sign in with a browser."""
+        """Start the console, and sign in with a browser."""
         link = self.start()
         try:
             with chromium() as browser, visiting(browser, link) as visitor:
@@ -45,7 +45,7 @@ class Console:
 
 
 def plan_upscale(operator: Visitor, name: str) -> None:
-    """To TRIVET_CONSOLE_SIZE; by default from 6 to 12, and from any other size to 6."""
+    """Plan an upscale to TRIVET_CONSOLE_SIZE. The default is 12 for a lab of size 6, and otherwise 6."""
     size = os.environ.get("TRIVET_CONSOLE_SIZE") or ("12" if LabState.load(name).size == "6" else "6")
     operator.press("Changes")
     operator.press("Upscale")

@@ -32,7 +32,7 @@ def serving(name: str) -> str:
     return next(iter(json.loads(trivet("release", "list", name, "--json").stdout)["nodes"].values()))["current"]
 
 
-def test_it_reads_health_history_and_plans_of_the_nodes(operator: Visitor, console: Console) -> None:
+def test_reads_health_history_and_plans(operator: Visitor, console: Console) -> None:
     expect(operator.page.locator("#verdict")).to_contain_text(serving(console.name))
     expect(operator.page.locator("#verdict")).not_to_contain_text("Unknown")
     operator.inspect("controller-health")
@@ -50,18 +50,18 @@ def test_it_reads_health_history_and_plans_of_the_nodes(operator: Visitor, conso
     operator.inspect("controller-plan")
 
 
-def test_a_backup_is_made_and_restored_beside_the_shop(standing: LabState, operator: Visitor, console: Console) -> None:
+def test_backs_up_and_restores_into_a_new_database(standing: LabState, operator: Visitor, console: Console) -> None:
     back_up(standing)
     node = f"{console.name}-1"
     on(node, "mariadb -e 'CREATE OR REPLACE DATABASE kept; CREATE TABLE kept.t (a INT KEY); INSERT kept.t VALUES (7)'")
     operator.press("Backups")
     operator.press("Back up now")
     operator.press("Back up now", "button")
-    made = re.search(r"backup (\d+-\d+)", operator.sees_done(CHANGE_SECONDS))[1]
+    backup_id = re.search(r"backup (\d+-\d+)", operator.sees_done(CHANGE_SECONDS))[1]
     operator.press("Backups")
-    expect(operator.page.locator("main")).to_contain_text(made)
+    expect(operator.page.locator("main")).to_contain_text(backup_id)
     operator.press("Restore")
-    for label, text in (("Backup", made), ("Database", "kept"), ("Into", "restored")):
+    for label, text in (("Backup", backup_id), ("Database", "kept"), ("Into", "restored")):
         operator.enter(label, text)
     operator.press("Show the plan", "button")
     operator.enter(f"Type {console.name} to confirm", console.name)

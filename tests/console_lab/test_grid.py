@@ -31,22 +31,22 @@ API = f"https://{HOST}/api/v1"
 
 
 class Grid(Desk):
-    """The grid machine, as a developer has it."""
+    """The grid machine, as a developer accesses it."""
 
     def converge(self, check: bool = False, **variables: Any) -> Any:
-        """That machine alone; the inventory stays as it is."""
+        """Converge only the grid machine, without changing the inventory."""
         return set_up_branches(self.clone.lab, check, **{"grid_console": True, **variables})
 
     def root(self, script: str) -> str:
         return on(f"{self.clone.lab.name}-grid", script)
 
     def link(self, key: str = "push_ed25519") -> str:
-        code, told = self.asks("console", key=key)
-        assert code == 0, told
-        return told.strip()
+        code, output = self.asks("console", key=key)
+        assert code == 0, output
+        return output.strip()
 
     def shell(self, script: str, token: str = "") -> str:
-        """Its curl finds the router, and trusts its certificate."""
+        """Run a script in which curl connects to the router and trusts its certificate."""
         home = self.clone.folder.parent
         (home / "router.pem").write_text(self.root("openssl x509 -in /etc/trivet/router/certificate.pem"))
         (home / ".curlrc").write_text(f'connect-to "::{self.clone.address}:"\ncacert {home}/router.pem\nsilent\n')
@@ -61,19 +61,19 @@ class Grid(Desk):
 
 @pytest.fixture(scope="module")
 def grid(standing: LabState, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Grid]:
-    made = Grid(clone := cloned(standing, tmp_path_factory.mktemp("grid") / "shop"))
-    made.converge()
-    # Branches of one history, where production has the demo shop: Git merges no others.
-    if made.root("runuser -u git -- git -C /srv/trivet/git/shop.git ls-tree production application.yml || :"):
+    machine = Grid(clone := cloned(standing, tmp_path_factory.mktemp("grid") / "shop"))
+    machine.converge()
+    # If production has the demo shop, start from its commit: Git does not merge unrelated histories.
+    if machine.root("runuser -u git -- git -C /srv/trivet/git/shop.git ls-tree production application.yml || :"):
         clone.git("fetch", "--quiet", f"git@{clone.address}:shop.git", "production")
         clone.git("reset", "--hard", "FETCH_HEAD")
-    changed(made, f"first {time.time()}")
-    code, told = clone.push("HEAD:refs/heads/main")
-    assert code == 0, told
-    yield made
+    changed(machine, f"first {time.time()}")
+    code, output = clone.push("HEAD:refs/heads/main")
+    assert code == 0, output
+    yield machine
     for branch in ("feature/x", "ci-42", "main"):
-        made.asks("environment", "delete", branch)
-    made.root(f"su -s /bin/sh git -c '{FORGET}; git update-ref -d refs/heads/ci-42'")
+        machine.asks("environment", "delete", branch)
+    machine.root(f"su -s /bin/sh git -c '{FORGET}; git update-ref -d refs/heads/ci-42'")
 
 
 @pytest.fixture(scope="module")
@@ -149,7 +149,7 @@ def test_a_merge_goes_to_production_and_is_rolled_back(grid: Grid, browser: Brow
         assert shown(grid.clone) == before
 
 
-def test_the_script_of_the_manual_branches_waits_and_deletes(grid: Grid, browser: Browser) -> None:
+def test_documented_script_branches_waits_and_deletes(grid: Grid, browser: Browser) -> None:
     script = re.search(r"```sh\n(.*?)```", Path(collection_root(), "docs/how-to/rest.md").read_text(), re.S)[1]
     assert len(script.splitlines()) == 3
     with visiting(browser, grid.link()) as admin:
@@ -161,13 +161,15 @@ def test_the_script_of_the_manual_branches_waits_and_deletes(grid: Grid, browser
     ]
 
 
-def test_the_other_verbs_of_a_branch_by_rest(grid: Grid, browser: Browser) -> None:
+def test_other_branch_actions_over_rest(grid: Grid, browser: Browser) -> None:
     with visiting(browser, grid.link()) as admin:
         token = token_of(admin, "admin")
 
     def do(verb: str, body: str = "") -> None:
-        said = grid.shell(f'curl --oauth2-bearer "$TOKEN" "$API/environments/main/{verb}?wait=500" -d "{body}"', token)
-        assert json.loads(said).get("state") == "done", said
+        response = grid.shell(
+            f'curl --oauth2-bearer "$TOKEN" "$API/environments/main/{verb}?wait=500" -d "{body}"', token
+        )
+        assert json.loads(response).get("state") == "done", response
 
     do("snapshot", "name=before")
     do("set-variable", "name=env:GREETING&value=--hello%20you&sensitive=true")
@@ -180,7 +182,7 @@ def test_the_other_verbs_of_a_branch_by_rest(grid: Grid, browser: Browser) -> No
     assert grid.asks("ssh", "main", "printenv GREETING")[0] == 1
 
 
-def test_a_viewer_and_a_neighbour_change_nothing(grid: Grid, browser: Browser) -> None:
+def test_viewer_and_sibling_host_cannot_change_anything(grid: Grid, browser: Browser) -> None:
     path, neighbour = "/environments/main/sleep", f"https://{environment_id('shop', 'main')}.{DOMAIN}/assets/push.txt"
     with visiting(browser, grid.link(VIEWER)) as vera, visiting(browser, grid.link()) as admin:
         assert vera.open("/environments/main") == 200 and vera.page.locator("main .button").count() == 0
@@ -195,7 +197,7 @@ def test_a_viewer_and_a_neighbour_change_nothing(grid: Grid, browser: Browser) -
     assert "Uid:\t0" not in process and "NoNewPrivs:\t1" in process
 
 
-def test_the_first_page_is_quick_and_ten_browsers_cost_the_nodes_little(grid: Grid, browser: Browser) -> None:
+def test_home_page_is_fast_and_ten_browsers_share_health_checks(grid: Grid, browser: Browser) -> None:
     with visiting(browser, grid.link(VIEWER)) as vera:
         token, loads, refreshes = token_of(vera, "viewer"), [], []
         for _ in range(11):
@@ -210,11 +212,11 @@ def test_the_first_page_is_quick_and_ten_browsers_cost_the_nodes_little(grid: Gr
         before = int(grid.shell(asked, token))
         vera.page.wait_for_timeout(30_000)
         looks = int(grid.shell(asked, token)) - before
-    print(f"first page: {sorted(map(round, loads))} ms; in 30 s {len(refreshes)} refreshes and {looks} looks")
+    print(f"home page: {sorted(map(round, loads))} ms; in 30 s {len(refreshes)} refreshes and {looks} health checks")
     assert refreshes.count(200) > 60 and 0 < looks <= 30 and statistics.median(loads) <= 300
 
 
-def test_the_settings_of_the_role(grid: Grid) -> None:
+def test_role_settings(grid: Grid) -> None:
     assert not grid.converge() and grid.status(f"http://{HOST}/") == 308
     openid = {"grid_openid_issuer": "https://localhost", "grid_openid_client": "a", "grid_openid_secret": "hush"}
     with pytest.raises(PlaybookError, match="must map each group to a role"):

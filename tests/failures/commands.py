@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The `trivet` command as an operator runs it, with its events as they come."""
+"""Run the `trivet` command as an operator does, and stream its events."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ from trivet.probe import ProbeReport
 from trivet.results import ResultKind, save_results
 
 RATE = 50.0
-"""Requests per second beside every change."""
+"""Requests per second during every change."""
 STEP_SECONDS = 900.0
 
 
 def trivet(*words: str, timeout: float = 900) -> subprocess.CompletedProcess[str]:
-    """A command that must succeed."""
+    """Run a command that must succeed."""
     result = subprocess.run(
         ["trivet", *words], capture_output=True, text=True, timeout=timeout, stdin=subprocess.DEVNULL
     )
@@ -34,22 +34,22 @@ def trivet(*words: str, timeout: float = 900) -> subprocess.CompletedProcess[str
 
 
 def healthy(env: str) -> bool:
-    """Whether `trivet status` says so."""
+    """Return whether `trivet status` reports a healthy environment."""
     return subprocess.run(["trivet", "status", env], capture_output=True, timeout=120).returncode == 0
 
 
 def incus(*words: str) -> str:
-    """Standard output of a command of Incus that must succeed: the hand that breaks things."""
+    """Run an Incus command that must succeed, and return its standard output."""
     return subprocess.run(["incus", *words], check=True, capture_output=True, text=True, timeout=180).stdout
 
 
 def on(node: str, script: str) -> str:
-    """Run a shell script on a node, past Trivet."""
+    """Run a shell script on a node, bypassing Trivet."""
     return incus("exec", node, "--", "sh", "-c", script)
 
 
 class Run:
-    """A `trivet` command that is under way. Its JSON lines are events."""
+    """A running `trivet` command, whose JSON lines are read as events."""
 
     def __init__(self, *words: str, environment: Mapping[str, str] | None = None) -> None:
         self.words = words
@@ -82,27 +82,27 @@ class Run:
 
     @property
     def error(self) -> str:
-        """What it said on standard error, in one line."""
+        """Its standard error, as one line."""
         return " ".join("".join(self._errors).split())
 
     def until(self, event: str, seconds: float = STEP_SECONDS, **values: str) -> dict[str, Any]:
-        """The next event of a kind, with values."""
+        """Wait for the next event of this kind that has these values."""
         deadline = time.monotonic() + seconds
         while True:
-            found = self._fresh.get(timeout=max(0.1, deadline - time.monotonic()))
-            assert found is not None, f"{self.words} ended before {event} {values}: {self.error}"
-            if found["event"] == event and all(found.get(key) == value for key, value in values.items()):
-                return found
+            received = self._fresh.get(timeout=max(0.1, deadline - time.monotonic()))
+            assert received is not None, f"{self.words} ended before {event} {values}: {self.error}"
+            if received["event"] == event and all(received.get(key) == value for key, value in values.items()):
+                return received
 
     def kill(self) -> float:
-        """kill -9; the moment, in epoch seconds."""
+        """Send SIGKILL, and return the time in epoch seconds."""
         self.process.send_signal(signal.SIGKILL)
         at = time.time()
         self.process.wait(timeout=30)
         return at
 
     def ended(self, seconds: float = STEP_SECONDS) -> int:
-        """Its exit code, once it has ended."""
+        """Wait for the command to end, and return its exit code."""
         code = self.process.wait(timeout=seconds)
         for reader in self._readers:
             reader.join(timeout=30)
@@ -112,27 +112,23 @@ class Run:
 def measure(
     environment: Environment, work: Callable[[], None], patience: float = REQUEST_TIMEOUT_SECONDS
 ) -> ProbeReport:
-    """Do something while the probe asks all gateway addresses, and have its report.
-
-    Args:
-        patience: seconds after which a customer gives up.
-    """
+    """Run ``work`` while the probe requests all gateway addresses. ``patience`` is the request timeout in seconds."""
     report, _ = measured(environment.description, RATE, lambda _listener: work(), patience=patience)
     return report
 
 
 def record(what: str, report: ProbeReport) -> None:
-    """Keep the figures of a scenario, where $TRIVET_RESULTS names a folder."""
+    """Save the results of a scenario, if $TRIVET_RESULTS names a directory."""
     save_results(ResultKind.BROKEN_CHANGE, {"what": what, **summarize_probe(report)})
 
 
 def sizes(env: str) -> set[tuple[int, int]]:
-    """CPUs and MiB of the lab's nodes, without its grid machines."""
+    """Return the CPUs and MiB of the lab's nodes, excluding grid machines."""
     nodes = json.loads(trivet("lab", "status", env, "--json").stdout)["nodes"]
     return {(node["cpus"], node["memory_mib"]) for node in nodes if not node["name"].startswith(f"{env}-grid")}
 
 
 def children(words: Sequence[str]) -> list[str]:
-    """Processes of this machine whose command line has all words."""
+    """Return the local processes whose command line contains all the words."""
     listed = subprocess.run(["ps", "-eo", "args"], capture_output=True, text=True, check=True).stdout
     return [line for line in listed.splitlines() if all(word in line for word in words)]

@@ -22,7 +22,7 @@ def lab() -> LabState:
 
 @pytest.fixture
 def environment(lab: LabState) -> Environment:
-    """The environment, which must be healthy before a test and is to be so after it."""
+    """The environment, once it is healthy."""
     wait_until_healthy(lab.name)
     return Environment.load(lab.name)
 
@@ -35,5 +35,5 @@ def size(lab: LabState) -> str:
 
 @pytest.fixture
 def shop(tmp_path: Path) -> Path:
-    """The demo shop's project, to be changed from release to release."""
+    """A copy of the demo shop that a test may modify."""
     return Path(shutil.copytree(shop_directory(), tmp_path / "shop"))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The demo shop's project, changed from release to release, and what a deploy must leave on the nodes."""
+"""Modify the demo shop between releases, and check the state of the nodes after a deploy."""
 
 from __future__ import annotations
 
@@ -16,28 +16,28 @@ FIRST_STEP = "        4 => 'CREATE INDEX"
 
 
 def change_page(shop: Path, words: str) -> None:
-    """Another release, whose database is that of the one before."""
+    """Change the code, but not the database schema."""
     page = shop / PAGE
     page.write_text(page.read_text(encoding="utf-8") + f"<!-- {words} -->\n", encoding="utf-8")
 
 
 def change_schema(shop: Path) -> None:
-    """Another release, whose schema is newer than that of the one before, so that requests are held."""
+    """Add a schema migration, so that the next deploy holds requests."""
     schema = shop / SCHEMA
     text = schema.read_text(encoding="utf-8")
-    # A lab that stands has the steps of earlier tests.
+    # A reused lab has already applied the steps of earlier tests.
     number = int(time.time())
     column = f"        {number} => 'ALTER TABLE store_order ADD COLUMN IF NOT EXISTS note{number} INT NULL',\n"
     schema.write_text(text.replace(FIRST_STEP, column + FIRST_STEP), encoding="utf-8")
 
 
 def serving(lab: LabState) -> set[str]:
-    """The instances that customers get, of all nodes."""
+    """Return the active instances of all nodes."""
     return {on(node.name, "readlink /etc/trivet/application/current || true").strip() for node in lab.nodes}
 
 
 def leaves_nothing(lab: LabState) -> None:
-    """No flag, no hook, no second instance or worker, no candidate of nginx."""
+    """Assert that no flag, hook, second instance, second worker or candidate nginx configuration remains."""
     for node in lab.nodes:
         assert json.loads(on(node.name, "trivet-agent flags list"))["flags"] == []
         units = on(node.name, "systemctl list-units --plain --no-legend 'trivet-app@*' 'trivet-hook-*'")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A store of backups on this machine, for a lab."""
+"""A backup repository on this machine, for a lab."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from trivet.machines.lab import LabState
 PORT = 8103
 FIRST_BACKUP_SECONDS = 300
 LOGS_SECONDS = 180
-"""The manual's limit on what is lost while nodes are away."""
+"""The documented limit on data loss while nodes are down."""
 
 
 @contextmanager
 def serving_store(address: str, folder: Path, *options: str) -> Iterator[None]:
-    """Serve a folder by restic's protocol. The options are for rclone."""
+    """Serve a directory over restic's REST protocol. The options are passed to rclone."""
     install_packages(print, ("rclone",))
     with subprocess.Popen(["rclone", "serve", "restic", "--addr", address, *options, folder]) as store:
         try:
@@ -33,11 +33,11 @@ def serving_store(address: str, folder: Path, *options: str) -> Iterator[None]:
 
 @contextmanager
 def backed_up_here(lab: LabState, folder: Path) -> Iterator[None]:
-    """Turn the lab's backups on, with a store in this folder."""
+    """Enable the lab's backups, with a repository in this directory."""
     address, setting = f"{lab.host_address}:{PORT}", lab.inventory / "group_vars/all/backup.yml"
     with serving_store(address, folder):
         try:
-            # A path of its own: a node may still be sending to the store of an earlier run.
+            # Use a unique path: a node may still be uploading to the repository of an earlier run.
             setting.write_text(f"backup_enabled: true\nbackup_repository: rest:http://{address}/{time.time_ns()}/\n")
             trivet("converge", lab.name, timeout=1800)
             if on(lab.nodes[0].name, "mariadb -Ne 'SELECT @@log_bin'").strip() == "0":
@@ -48,14 +48,16 @@ def backed_up_here(lab: LabState, folder: Path) -> Iterator[None]:
 
 
 def back_up(lab: LabState) -> None:
-    """Make a backup, once the one is over that a new store gets by itself."""
+    """Create a backup, waiting for the automatic first backup of a new repository to end."""
     end = time.monotonic() + FIRST_BACKUP_SECONDS
-    words = ["trivet", "backup", "create", lab.name]
-    while (done := subprocess.run(words, capture_output=True, text=True, timeout=900)).returncode:
-        assert "a backup is already running" in " ".join(done.stderr.split()) and time.monotonic() < end, done.stderr
+    command = ["trivet", "backup", "create", lab.name]
+    while (result := subprocess.run(command, capture_output=True, text=True, timeout=900)).returncode:
+        assert "a backup is already running" in " ".join(result.stderr.split()) and time.monotonic() < end, (
+            result.stderr
+        )
         time.sleep(5)
 
 
 def shipped(node: str) -> dict:
-    """The record of the last binary log that reached the store."""
+    """Return the record of the last uploaded binary log."""
     return json.loads(on(node, "cat /srv/shared/.trivet/backup/shipped.json 2>/dev/null || echo {}"))

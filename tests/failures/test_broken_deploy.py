@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The runner of a deploy is killed in one step after the other; one command goes on each time, and no request fails."""
+"""A deploy is killed in each step in turn. One command resumes it each time, and no request fails."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ from trivet.api import Environment
 from trivet.machines.lab import LabState
 from trivet.operations.deploy import DEPLOY_TIMEOUT_SECONDS
 
-TAKEN_BACK_IN = ("ship", "prepare")
-"""Nothing can be seen of it there, and what it runs with is known to its runner alone."""
-GONE_ON_WITH_IN = ("hook", "warm", "record", "switch", "retire")
-HELD_IN = ("hold", *GONE_ON_WITH_IN)
+UNDONE_IN = ("ship", "prepare")
+"""In these steps nothing is visible yet, and only the killed process knew the deploy's inputs."""
+RESUMED_IN = ("hook", "warm", "record", "switch", "retire")
+HELD_IN = ("hold", *RESUMED_IN)
 
 
 @pytest.mark.parametrize(
@@ -27,15 +27,13 @@ HELD_IN = ("hold", *GONE_ON_WITH_IN)
         pytest.param(True, id="requests-wait", marks=pytest.mark.piece(number=8)),
     ],
 )
-def test_a_killed_runner_of_a_deploy_is_gone_on_with(
-    environment: Environment, lab: LabState, shop: Path, held: bool
-) -> None:
+def test_killed_deploy_is_resumed_or_undone(environment: Environment, lab: LabState, shop: Path, held: bool) -> None:
     change_page(shop, f"first {time.time()}")
     first = Run("deploy", lab.name, str(shop), "--yes")
     assert first.ended() == 0, first.error
 
     def work() -> None:
-        for step in (*TAKEN_BACK_IN, *(HELD_IN if held else GONE_ON_WITH_IN)):
+        for step in (*UNDONE_IN, *(HELD_IN if held else RESUMED_IN)):
             before = serving(lab)
             change_page(shop, f"{step} {time.time()}")
             if held:
@@ -44,7 +42,7 @@ def test_a_killed_runner_of_a_deploy_is_gone_on_with(
             run.until("step begins", step=step)
             run.kill()
             again = Run("deploy", lab.name, "--resume")
-            if step in TAKEN_BACK_IN:
+            if step in UNDONE_IN:
                 assert again.ended() == 2 and "has been undone" in again.error, again.error
                 assert serving(lab) == before
             else:
@@ -52,7 +50,7 @@ def test_a_killed_runner_of_a_deploy_is_gone_on_with(
                 assert len(serving(lab)) == 1 and serving(lab) != before
             leaves_nothing(lab)
 
-    # Who waits for a runner that is dead waits until somebody goes on.
+    # Held requests keep waiting until the deploy is resumed.
     report = measure(environment, work, DEPLOY_TIMEOUT_SECONDS)
     record(f"runner of a deploy killed in every step{', requests wait' if held else ''}", report)
     assert report.total.failures == 0, report.failures

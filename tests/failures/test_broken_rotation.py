@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Everything but the runner breaks during a rotation: it halts, says what and what next, and one command goes on."""
+"""Faults during a rollout: it halts, reports the cause and the next command, and can be resumed."""
 
 from __future__ import annotations
 
@@ -25,14 +25,14 @@ HEALTHY_SECONDS = 300
 
 
 def check(report: ProbeReport, lab: LabState, size: str, scenario: str) -> None:
-    """What holds at the end of every scenario in which two nodes stayed up."""
+    """Check the end of a scenario in which two nodes stayed up."""
     record(scenario, report)
     assert report.total.failures == 0, report.failures
     check_end(report, lab, size)
 
 
 def check_end(report: ProbeReport, lab: LabState, size: str) -> None:
-    """What holds at the end of every scenario."""
+    """Check the end of any scenario."""
     assert report.orders.verified and report.orders.found == report.orders.acknowledged > 0
     assert healthy(lab.name)
     target = LabState.load(lab.name).node_size(size)
@@ -41,14 +41,14 @@ def check_end(report: ProbeReport, lab: LabState, size: str) -> None:
 
 
 def halted(run: Run, *words: str) -> None:
-    """The run ended at a gate, and its error has the words and names the next command."""
+    """Assert that the run halted, and that its error contains the words and the next command."""
     assert run.ended() == 2, run.events[-5:]
     for word in (*words, "rollout"):
         assert word in run.error, run.error
 
 
 def wait_until_two_serve(env: str) -> None:
-    """Wait until nothing is broken any more. The node in hand is still drained, so healthy it cannot be."""
+    """Wait until the status is no longer broken. It cannot be healthy, because the current node is still drained."""
     deadline = time.monotonic() + HEALTHY_SECONDS
     while subprocess.run(["trivet", "status", env], capture_output=True, timeout=120).returncode not in (0, 1):
         assert time.monotonic() < deadline, f"{env} is still broken: trivet status {env}"
@@ -56,10 +56,10 @@ def wait_until_two_serve(env: str) -> None:
 
 
 @pytest.mark.piece(number=4)
-def test_a_machine_a_provider_and_a_service_that_fail(
+def test_resumes_after_machine_provider_and_service_failures(
     environment: Environment, lab: LabState, size: str, tmp_path: Path
 ) -> None:
-    """Three faults in one rotation, one at each node; each is mended by hand, and resumed."""
+    """One fault at each node of a rollout. Each is fixed manually, and the rollout is resumed."""
 
     def work() -> None:
         run = Run("upscale", lab.name, "--size", size, "--yes")
@@ -93,7 +93,7 @@ def test_a_machine_a_provider_and_a_service_that_fail(
 
 
 def failing_provider(folder: Path) -> str:
-    """A PATH on which Incus stops machines, but the second time that it is asked it resizes none."""
+    """Return a PATH with an ``incus`` wrapper that fails from the second resize on."""
     real = shutil.which("incus")
     program, mark = folder / "incus", folder / "asked"
     program.write_text(
@@ -109,8 +109,10 @@ def failing_provider(folder: Path) -> str:
 
 
 @pytest.mark.piece(number=5)
-def test_a_state_transfer_a_full_disk_and_a_lost_network(environment: Environment, lab: LabState, size: str) -> None:
-    """Three more in one rotation: the first needs nobody, the two others are resumed."""
+def test_survives_a_state_transfer_a_full_disk_and_a_network_loss(
+    environment: Environment, lab: LabState, size: str
+) -> None:
+    """The first fault needs no intervention. After the other two, the rollout is resumed."""
     transfers: list[str] = []
 
     def work() -> None:
@@ -149,7 +151,7 @@ def test_a_state_transfer_a_full_disk_and_a_lost_network(environment: Environmen
 
 
 def with_network_lost(lab: LabState, seconds: float) -> None:
-    """Drop every packet of SSH from this machine to the nodes; what customers use is not touched."""
+    """Drop all SSH packets from this machine to the nodes. Client traffic is not affected."""
     rules = f"""table inet trivet_failures {{
         chain output {{
             type filter hook output priority 0
@@ -164,10 +166,10 @@ def with_network_lost(lab: LabState, seconds: float) -> None:
 
 
 @pytest.mark.piece(number=6)
-def test_another_node_dies_during_the_rotation(environment: Environment, lab: LabState, size: str) -> None:
-    """The rotation halts, naming the dead node; when that is back, all is rolled back.
+def test_halts_and_rolls_back_when_another_node_dies(environment: Environment, lab: LabState, size: str) -> None:
+    """The rollout halts and names the dead node. Once that node is back, the rollout is rolled back.
 
-    One of three is left, which Galera does not count as a majority: the node in hand cannot join, and stays drained.
+    The remaining node has no Galera quorum, so the current node cannot join and stays drained.
     """
     before = LabState.load(lab.name).size
 
@@ -177,8 +179,8 @@ def test_another_node_dies_during_the_rotation(environment: Environment, lab: La
         dead = next(other.name for other in lab.nodes if other.name != node)
         incus("stop", "--force", dead)
         halted(run, dead)
-        verdict = subprocess.run(["trivet", "status", lab.name], capture_output=True, text=True, timeout=120)
-        assert verdict.returncode == 2 and dead in verdict.stdout
+        status = subprocess.run(["trivet", "status", lab.name], capture_output=True, text=True, timeout=120)
+        assert status.returncode == 2 and dead in status.stdout
         assert "stays drained" in run.error, run.error
         incus("start", dead)
         wait_until_two_serve(lab.name)
@@ -186,14 +188,16 @@ def test_another_node_dies_during_the_rotation(environment: Environment, lab: La
         assert run.ended() == 0, run.error
 
     report = measure(environment, work)
-    # While one node was out and another dead, one alone was left: what failed then is told, not forgiven.
+    # Requests may fail while only one node is up. These failures are recorded, but not asserted.
     record("another node dies during the rotation, then rollback", report)
     check_end(report, lab, before)
 
 
 @pytest.mark.piece(number=3)
-def test_a_search_engine_that_does_not_start_keeps_the_next_node_in(environment: Environment, lab: LabState) -> None:
-    """Its node serves without it. No other node is stopped until it is mended, and the change resumed."""
+def test_halts_before_the_next_node_if_the_search_engine_does_not_start(
+    environment: Environment, lab: LabState
+) -> None:
+    """The node serves without its search engine. No other node is stopped until it is fixed."""
     first, second = (node.name for node in lab.nodes[:2])
     options = "/etc/opensearch/jvm.options.d/wrong.options"
 

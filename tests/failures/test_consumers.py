@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Four consumers and a cron beside a rotation: nobody fails, nothing is left over, and no stop waits for them.
+"""A rollout with four consumers and a cron job: no request fails, and no stop waits for them.
 
-Each consumer holds a lock in the database for as long as it lives, as those of Magento do.
+Like Magento's consumers, each one holds a database lock for as long as it runs.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ def with_consumers(shop: Path) -> None:
 
 
 @pytest.mark.piece(number=3)
-def test_consumers_do_not_delay_a_rotation(environment: Environment, lab: LabState, shop: Path) -> None:
+def test_consumers_do_not_delay_a_rollout(environment: Environment, lab: LabState, shop: Path) -> None:
     with_consumers(shop)
     trivet("deploy", lab.name, str(shop), "--yes")
     restarted = [node.name for node in lab.nodes]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The runner is killed in the middle of every kind of step; one command goes on each time, and no request fails."""
+"""A rollout is killed during every kind of step. One command resumes it each time, and no request fails."""
 
 from __future__ import annotations
 
@@ -19,19 +19,19 @@ KILLED_IN = (
     | {"hand over": 0.1, "resize": 3.0, "undrain": 2.0}
     | {"gateway": 1.0, "gate": 2.0, "soak": 3.0}
 )
-"""Three steps for each node, in their order; the longest time after the step began, in seconds."""
+"""Three steps per node, in order, each with the maximum delay before the kill, in seconds."""
 SECOND_RUNNER_IN = "start"
-"""The longest step: a second runner takes some ten seconds to be refused."""
+"""The longest step, because it takes about ten seconds to refuse a second runner."""
 
 
 def take_over_is_not_early(killed_at: float, run: Run) -> None:
-    """The dead runner's lease is waited for: it renewed it at most RENEW_SECONDS before it died, or was renewing it."""
+    """Assert that the run waited for the lease to expire. It was renewed at most RENEW_SECONDS before the kill."""
     taken = next(event for event in run.events if event["event"] == "lease" and "took over the" in event["text"])
     assert taken["at"] - killed_at > LEASE_SECONDS - 2 * RENEW_SECONDS, run.events
 
 
 @pytest.mark.piece(number=2)
-def test_a_killed_runner_loses_nothing(environment: Environment, lab: LabState, size: str) -> None:
+def test_killed_rollout_resumes_without_failed_requests(environment: Environment, lab: LabState, size: str) -> None:
     moments = random.Random(20261124)
 
     def work() -> None:
@@ -50,11 +50,11 @@ def test_a_killed_runner_loses_nothing(environment: Environment, lab: LabState, 
                     stdin=subprocess.DEVNULL,
                 )
                 assert other.returncode == 2, other.stdout
-                said = " ".join(other.stderr.split())
-                assert f"resize to size {size}" in said and "is unfinished" in said, said
+                error = " ".join(other.stderr.split())
+                assert f"resize to size {size}" in error and "is unfinished" in error, error
             time.sleep(moments.uniform(0.0, seconds))
             killed_at = run.kill()
-            assert not children(["ansible-playbook", "rotation/", lab.name]), "a killed runner's playbook goes on"
+            assert not children(["ansible-playbook", "rotation/", lab.name]), "a killed runner's playbook survived"
             run = Run("rollout", "resume", lab.name)
         assert run.ended() == 0, run.error
         assert killed_at is not None

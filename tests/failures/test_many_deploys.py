@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Ten deploys in a row, and ten minutes of crons: what one of them leaves behind would pile up."""
+"""Ten consecutive deploys and ten minutes of cron jobs, to reveal leaks that accumulate."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from trivet.operations.deploy import DEPLOY_TIMEOUT_SECONDS
 
 DEPLOYS = 10
 KEPT = 6
-"""Releases on a node: the one that serves, and five for the way back."""
+"""Releases on a node: the active one, and five for rollbacks."""
 ROUNDING_SECONDS = 2.0
 LONGEST_UNHELD_MS = 2000.0
 CRON_MINUTES = 10
@@ -28,7 +28,9 @@ MISSED_AT_MOST = 2
 
 @pytest.mark.piece(number=9)
 @pytest.mark.parametrize("schema", [False, True], ids=["without-a-schema-change", "with-a-schema-change"])
-def test_ten_deploys_in_a_row_fail_nobody(environment: Environment, lab: LabState, shop: Path, schema: bool) -> None:
+def test_ten_consecutive_deploys_fail_no_request(
+    environment: Environment, lab: LabState, shop: Path, schema: bool
+) -> None:
     change_page(shop, f"first {time.time()}")
     first = Run("deploy", lab.name, str(shop), "--yes")
     assert first.ended() == 0, first.error
@@ -59,7 +61,7 @@ def test_ten_deploys_in_a_row_fail_nobody(environment: Environment, lab: LabStat
 
 
 @pytest.mark.piece(number=10)
-def test_a_cron_runs_every_minute_though_its_node_dies(environment: Environment, lab: LabState, shop: Path) -> None:
+def test_cron_runs_every_minute_although_its_node_dies(environment: Environment, lab: LabState, shop: Path) -> None:
     first = Run("deploy", lab.name, str(shop), "--yes")
     assert first.ended() == 0, first.error
     began = int(time.time()) // 60 + 1

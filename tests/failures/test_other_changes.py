@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The other kinds of change by the same engine, under the same load: a restart, package updates, a new machine."""
+"""Other rollouts under the same load: package upgrades and the replacement of a machine."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def check(report: ProbeReport, lab: LabState, scenario: str) -> None:
 
 
 def publish(node: str, version: str) -> None:
-    """Put a package of a version into a repository that the node alone has."""
+    """Publish a version of the package in a repository that is local to the node."""
     on(
         node,
         f"""set -e
@@ -46,7 +46,7 @@ def installed(node: str) -> str:
     return on(node, f"dpkg-query -W -f '${{Version}}' {PACKAGE}")
 
 
-def test_packages_are_upgraded_while_the_node_is_out(environment: Environment, lab: LabState) -> None:
+def test_packages_are_upgraded_while_the_node_is_drained(environment: Environment, lab: LabState) -> None:
     node = lab.nodes[0].name
     publish(node, "1.0")
     on(node, f"apt-get update -q && apt-get install -y -q {PACKAGE}")
@@ -64,7 +64,7 @@ def test_packages_are_upgraded_while_the_node_is_out(environment: Environment, l
         on(node, f"apt-get purge -y -q {PACKAGE}; rm -rf {REPOSITORY} /etc/apt/sources.list.d/trivet-failures.list")
 
 
-def test_a_machine_is_replaced_by_a_new_one(environment: Environment, lab: LabState) -> None:
+def test_replaces_a_dead_machine(environment: Environment, lab: LabState) -> None:
     node = lab.nodes[0].name
     on(node, "touch /root/of-the-old-machine")
     incus("stop", "--force", node)

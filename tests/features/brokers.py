@@ -23,7 +23,7 @@ OPEN_SECONDS = 60
 
 
 class Tunnels:
-    """Local ports that lead to an address and port on each node, opened again whenever a node is back."""
+    """Local ports that are forwarded to each node. A tunnel is reopened when its node is back."""
 
     def __init__(self, nodes: list[Node], target: str) -> None:
         self._stop = threading.Event()
@@ -42,7 +42,7 @@ class Tunnels:
             self._stop.wait(0.5)
 
     def close(self) -> None:
-        """End them all."""
+        """Close all tunnels."""
         self._stop.set()
         for process in self._processes.values():
             process.terminate()
@@ -50,7 +50,7 @@ class Tunnels:
 
 @dataclass(frozen=True)
 class Brokers:
-    """How the test asks: as an application does, by the HAProxy of a node; or one broker itself."""
+    """Logins through the nodes' HAProxy, as an application connects, and directly to each broker."""
 
     proxies: Login
     direct: dict[str, Login]
@@ -79,7 +79,7 @@ def tunnels_to_brokers(lab: LabState) -> Iterator[Brokers]:
 
 
 def wait_open(port: int) -> None:
-    """Wait until a tunnel is there."""
+    """Wait until a tunnel accepts connections."""
     end = time.monotonic() + OPEN_SECONDS
     while time.monotonic() < end:
         with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), 1):

@@ -12,7 +12,7 @@ from trivet.model import Environment
 
 
 def status(environment: Environment, address: str) -> int:
-    """The status of a page that no cache has; 0 without a response."""
+    """Return the status of an uncached page, or 0 if there is no response."""
     try:
         with closing(HTTPSConnection(address, context=UNVERIFIED, timeout=60)) as connection:
             connection.request("GET", f"/?{os.urandom(4).hex()}", headers={"Host": environment.domain})

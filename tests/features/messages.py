@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A bounded load of messages: what was accepted is to be read, each once.
+"""A message load that checks that every accepted message is delivered exactly once.
 
-Each message has an id. The publisher counts it as accepted when the broker has confirmed it, and sends it again, under
-the same id, when it does not know. The consumer acknowledges each message after it has noted its id. So a message may
-come twice for two reasons that no broker can take away: its confirmation was lost (``sent_again``), or its
-acknowledgement was, and the broker says so (``redelivered``). What came twice for neither reason is ``doubled``.
+The publisher counts a message as accepted once the broker confirms it, and resends it with the same ID if the outcome
+is unknown. The consumer acknowledges a message after recording its ID. So two kinds of duplicates are unavoidable: the
+confirmation was lost (``sent_again``), or the acknowledgement was (``redelivered``). Any other one is ``doubled``.
 """
 
 from __future__ import annotations
@@ -31,7 +30,7 @@ FAILURES = (AMQPError, AMQPConnectorException, OSError)
 
 @dataclass(frozen=True)
 class Login:
-    """Where the brokers are, in the order in which they are tried, and as whom they are asked."""
+    """Broker endpoints, in the order in which they are tried, and credentials."""
 
     endpoints: tuple[tuple[str, int], ...]
     virtual_host: str
@@ -39,7 +38,7 @@ class Login:
     password: str
 
     def connect(self, turn: int) -> pika.BlockingConnection:
-        """A connection to the first endpoint that takes one, beginning with number ``turn``."""
+        """Connect to the first available endpoint, starting at index ``turn``."""
         credentials = pika.PlainCredentials(self.user, self.password)
         problem: BaseException = OSError("no endpoint")
         for offset in range(len(self.endpoints)):
@@ -63,7 +62,7 @@ class Login:
 
 @dataclass
 class Figures:
-    """What happened, by id of the message."""
+    """The outcome of each message, by ID."""
 
     accepted: list[int] = field(default_factory=list)
     sent_again: set[int] = field(default_factory=set)
@@ -85,11 +84,11 @@ class Figures:
 
     @property
     def doubled(self) -> set[int]:
-        """Read more than once for no reason that the client knows."""
+        """Read more than once, without being resent or redelivered."""
         return self.twice - self.sent_again - self.redelivered
 
     def to_dict(self) -> dict[str, object]:
-        """The figures that are kept."""
+        """Return a summary."""
         return {
             "accepted": len(self.accepted),
             "read": len(self.received),
@@ -104,7 +103,7 @@ class Figures:
 
 
 class Load:
-    """One publisher and one consumer of one queue, until it is told to stop."""
+    """One publisher and one consumer of a queue."""
 
     def __init__(self, login: Login, queue: str, rate: float, arguments: dict[str, object] | None = None) -> None:
         self.figures = Figures()
@@ -117,7 +116,7 @@ class Load:
 
     @contextlib.contextmanager
     def running(self) -> Iterator[Figures]:
-        """Publish and consume meanwhile; at the end everything that was accepted is read, or a minute has passed."""
+        """Publish and consume within the context. On exit, wait up to a minute for all accepted messages."""
         threads = [threading.Thread(target=work, daemon=True) for work in (self._publish, self._consume)]
         for thread in threads:
             thread.start()
@@ -129,7 +128,7 @@ class Load:
             end = time.monotonic() + DRAIN_SECONDS
             while self.figures.lost and time.monotonic() < end:
                 time.sleep(PAUSE_SECONDS)
-            # What comes twice may come last.
+            # Duplicates may arrive last.
             time.sleep(2.0)
             self._drained.set()
             threads[1].join(timeout=ANSWER_SECONDS + 5)
@@ -199,7 +198,7 @@ class Load:
 
 
 def send(login: Login, queue: str, bodies: Sequence[bytes]) -> None:
-    """Publish durable messages and have each confirmed, by one connection to the first endpoint."""
+    """Publish durable messages with confirmations, over one connection."""
     connection = login.connect(0)
     channel = connection.channel()
     channel.queue_declare(queue, durable=True)
@@ -210,25 +209,25 @@ def send(login: Login, queue: str, bodies: Sequence[bytes]) -> None:
 
 
 def fetch(login: Login, queue: str, count: int, seconds: float) -> list[bytes]:
-    """Read messages, by as many connections as it takes."""
-    found: list[bytes] = []
+    """Read messages, reconnecting as needed."""
+    bodies: list[bytes] = []
     end = time.monotonic() + seconds
-    while len(found) < count and time.monotonic() < end:
+    while len(bodies) < count and time.monotonic() < end:
         with contextlib.suppress(*FAILURES):
             connection = login.connect(0)
             channel = connection.channel()
             method, _, body = channel.basic_get(queue)
             while method is not None:
-                found.append(body)
+                bodies.append(body)
                 channel.basic_ack(method.delivery_tag)
                 method, _, body = channel.basic_get(queue)
             connection.close()
         time.sleep(PAUSE_SECONDS)
-    return found
+    return bodies
 
 
 def die_with(login: Login, queue: str, count: int, turn: int) -> None:
-    """Have a consumer take so many messages, and be killed before it acknowledges one."""
+    """Run a consumer that receives ``count`` messages and is killed before it acknowledges any."""
     consumer = multiprocessing.get_context("fork").Process(target=_take_and_die, args=(login, queue, count, turn))
     consumer.start()
     consumer.join()

@@ -35,5 +35,5 @@ def add(node: str, name: str, commit: bool = False) -> None:
 
 def found(node: str) -> set[str]:
     on(node, f"curl -sSf '{CORE}/update?commit=true'")
-    said = json.loads(on(node, f"curl -sSf '{CORE}/select?q=*:*&rows=100000&fl=id'"))
-    return {item["id"] for item in said["response"]["docs"]}
+    response = json.loads(on(node, f"curl -sSf '{CORE}/select?q=*:*&rows=100000&fl=id'"))
+    return {item["id"] for item in response["response"]["docs"]}

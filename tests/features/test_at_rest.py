@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Each feature does its job beside all others. The tests follow one another."""
+"""Each feature works with all others enabled. The tests depend on their order."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def test_a_second_converge_changes_nothing(environment: Environment) -> None:
     assert result.changed == 0, [(event.node, event.task) for event in result.tasks if event.state == "changed"]
 
 
-def test_nodes_and_edge_have_a_certificate_that_was_validated_by_the_nodes_dns(environment: Environment) -> None:
+def test_nodes_and_edge_have_a_dns_validated_certificate(environment: Environment) -> None:
     addresses = [*environment.gateways, *(edge.address for edge in environment.edges)]
     (text,) = {ssl.get_server_certificate((address, 443), timeout=30) for address in addresses}
     certificate = x509.load_pem_x509_certificate(text.encode())
@@ -44,7 +44,7 @@ def test_nodes_and_edge_have_a_certificate_that_was_validated_by_the_nodes_dns(e
     assert "Pebble" in certificate.issuer.rfc4514_string() and [name.value for name in names] == [ZONE]
 
 
-def test_nothing_goes_between_the_nodes_unencrypted(environment: Environment) -> None:
+def test_no_unencrypted_traffic_between_nodes(environment: Environment) -> None:
     """The firewall would drop it."""
     for node in environment.nodes:
         assert "packets 0 " in on(node.name, "nft list table inet trivet_mesh | grep 'not encrypted'")
@@ -68,17 +68,17 @@ def test_every_node_reaches_the_alert_receiver(environment: Environment) -> None
     clear_alerts(environment)
 
 
-def test_a_slow_page_and_a_new_error_are_found(environment: Environment) -> None:
+def test_finds_a_slow_page_and_a_new_error(environment: Environment) -> None:
     ids = [get(environment, "/report", number)[2] for number in range(8)]
     assert get(environment, "/broken")[0] == 500
     eventually(lambda: [row["requests"] for row in metrics(environment, 900, "/report")["routes"]] == [8], 90)
     assert max(metrics(environment, 900)["routes"], key=lambda row: row["p95_seconds"])["route"] == "/report"
-    found = metrics(environment, 900, "/report")
-    assert "findOrders" in max(found["profile"]["stacks"], key=found["profile"]["stacks"].get)
-    assert found["statements"][0]["text"] == "SELECT SLEEP(?), ? AS a"
+    route_metrics = metrics(environment, 900, "/report")
+    assert "findOrders" in max(route_metrics["profile"]["stacks"], key=route_metrics["profile"]["stacks"].get)
+    assert route_metrics["statements"][0]["text"] == "SELECT SLEEP(?), ? AS a"
     error = errors(environment)["errors"][0]
-    began = max(mark["began"] for mark in found["marks"] if mark["kind"] == "deploy")
-    # A kept lab has seen it in an earlier run.
+    began = max(mark["began"] for mark in route_metrics["marks"] if mark["kind"] == "deploy")
+    # A reused lab has seen this error in an earlier run.
     assert (error["kind"], error["new"]) == ("DomainException", error["first"] > began)
     followed = trace(environment, ids[-1])
     assert [line["log"] for line in followed["lines"]] == ["haproxy", "nginx"] and followed["statements"]
@@ -86,7 +86,7 @@ def test_a_slow_page_and_a_new_error_are_found(environment: Environment) -> None
     assert "findOrders" in json.dumps(profile)
 
 
-def test_one_click_in_the_console_names_its_function_and_statement(environment: Environment) -> None:
+def test_console_links_a_slow_page_to_its_function_and_statement(environment: Environment) -> None:
     with Console(environment.label).visited() as visitor:
         visitor.page.locator(".amounts a", has_text="/report").click()
         expect(visitor.page.locator("main")).to_contain_text("findOrders", timeout=60_000)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Backups beside Solr and the alert rules."""
+"""Backups combined with Solr and the alert rules."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ pytestmark = pytest.mark.piece(number=4)
 SLOW_STORE_KIB = 200
 
 
-def test_a_restore_brings_the_solr_documents_of_its_backup(lab: LabState, environment: Environment) -> None:
+def test_restore_includes_solr_documents(lab: LabState, environment: Environment) -> None:
     node = lab.nodes[0].name
     solr.add(node, uuid.uuid4().hex)
     back_up(lab)
@@ -35,10 +35,8 @@ def test_a_restore_brings_the_solr_documents_of_its_backup(lab: LabState, enviro
     assert solr.found(node) == before
 
 
-def test_a_backup_that_outlasts_every_rule_raises_no_alert(
-    lab: LabState, environment: Environment, tmp_path: Path
-) -> None:
-    """A slow store receives a table that cannot be compressed."""
+def test_long_backup_raises_no_alert(lab: LabState, environment: Environment, tmp_path: Path) -> None:
+    """Back up an incompressible table to a slow repository, for longer than any rule's duration."""
     longest, node = max(rule.seconds for rule in ALERT_RULES), lab.nodes[0].name
     rows = f"SELECT seq, RANDOM_BYTES(1024) AS noise FROM seq_1_to_{(longest + 60) * SLOW_STORE_KIB}"
     # Ansible reads this file after the lab's own.
@@ -54,13 +52,13 @@ def test_a_backup_that_outlasts_every_rule_raises_no_alert(
             setting.write_text(f"backup_repository: rest:http://{address}/\n")
             trivet("converge", lab.name, "--tags", "backup")
             with customers(environment, "/", 10) as answers:
-                # A new store gets its first backup by itself.
+                # The first backup to a new repository starts automatically.
                 eventually(lambda: backups() or time.sleep(20), 1200)
-            (made,) = backups()
+            (backup,) = backups()
             assert alerts(environment) == []
     finally:
         on(node, "mariadb -e 'DROP DATABASE slow'")
         setting.unlink()
         trivet("converge", lab.name, "--tags", "backup")
-    print(f"{made['ended'] - made['began']:.0f} s, {len(answers)} requests")
-    assert made["ended"] - made["began"] > longest and {status for status, _, _ in answers} == {200}
+    print(f"{backup['ended'] - backup['began']:.0f} s, {len(answers)} requests")
+    assert backup["ended"] - backup["began"] > longest and {status for status, _, _ in answers} == {200}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the manual tells an operator to do with edges. The tests follow one another."""
+"""The documented procedures for edges. The tests depend on their order."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ def status(edge: str) -> int:
     return edges.status(environment, next(one.address for one in environment.edges if one.name == edge))
 
 
-def test_an_edge_is_added_to_a_shop_that_serves() -> None:
+def test_adds_an_edge_to_a_live_shop() -> None:
     trivet("lab", "up", NAME, "--like", LabState.load(NAME).like, "--edges", "2")
     trivet("converge", NAME, timeout=1800)
     until(lambda: status(FIRST) == status(SECOND) == 200)
     assert converge(load_environment(NAME), check=True).changed == 0
 
 
-def test_a_new_secret_shuts_out_the_edge_that_a_converge_did_not_reach() -> None:
+def test_new_secret_locks_out_an_edge_that_missed_the_converge() -> None:
     file = secrets_file(load_environment(NAME))
     vault = read_vault(file)
     del vault["trivet_secrets"]["edge_secret"]
@@ -44,7 +44,7 @@ def test_a_new_secret_shuts_out_the_edge_that_a_converge_did_not_reach() -> None
     assert {status(SECOND) for _ in range(3)} == {503}
 
 
-def test_an_edge_is_removed() -> None:
+def test_removes_an_edge() -> None:
     lab = LabState.load(NAME)
     lab.edges.pop()
     lab.save()

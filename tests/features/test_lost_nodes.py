@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One node loses its power, and then all do."""
+"""Power loss of one node, and of all nodes."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ pytestmark = [pytest.mark.piece(number=3), pytest.mark.usefixtures("environment"
 MESSAGES = [f"message {number}".encode() for number in range(200)]
 
 
-def test_the_other_nodes_have_the_messages_and_documents_of_a_lost_one(lab: LabState, brokers: Brokers) -> None:
+def test_messages_and_documents_survive_the_loss_of_a_node(lab: LabState, brokers: Brokers) -> None:
     lost, other = solr.active_and_other(lab)
     send(brokers.direct[lost], "accepted", MESSAGES)
     solr.add(other, name := uuid.uuid4().hex, commit=True)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""All machines of a shop with ugly data are lost, and come back from the store alone."""
+"""All machines of a shop with unusual data are lost, and restored from the backup repository alone."""
 
 from __future__ import annotations
 
@@ -46,12 +46,12 @@ def sql(node, statements):
 def wait_for_logs(node):
     now = time.time()
     while shipped(node).get("at", 0) < now:
-        assert time.time() - now < LOGS_SECONDS, "no binary log has reached the store"
+        assert time.time() - now < LOGS_SECONDS, "no binary log was uploaded"
         time.sleep(2)
 
 
 def contents(node):
-    # Each member counts its own next id, and only one has an event enabled.
+    # Each member has its own auto-increment counter, and only one has an event enabled.
     dump = on(
         node, f"{DUMP} >/tmp/dump && cat -v /tmp/dump | sed -E 's/ AUTO_INCREMENT=[0-9]+//; s/DISABLE ON SLAVE/ENABLE/'"
     )
@@ -59,7 +59,7 @@ def contents(node):
 
 
 @pytest.mark.piece(number=5)
-def test_ugly_data_come_back_on_new_machines(lab):
+def test_restores_unusual_data_on_new_machines(lab):
     first = lab.nodes[0].name
     sql(first, f"DROP DATABASE IF EXISTS shop; {ugly.SHOP}{ugly.VALUES}{ugly.LARGE_ROW}")
     # Galera does not replicate the rows of these, and `status` says so.
@@ -67,8 +67,8 @@ def test_ugly_data_come_back_on_new_machines(lab):
     on(first, f"rm -rf {TREE}")
     incus("exec", first, "--", "python3", "-c", FILES)
     back_up(lab)
-    said = subprocess.run(["trivet", "status", lab.name, "--json"], capture_output=True, text=True).stdout
-    assert "non-InnoDB tables: shop.counted, shop.log, shop.search" in said
+    status = subprocess.run(["trivet", "status", lab.name, "--json"], capture_output=True, text=True).stdout
+    assert "non-InnoDB tables: shop.counted, shop.log, shop.search" in status
     sql(first, "INSERT INTO shop.orders (email) VALUES ('after-the-backup@example.com')")
     wait_for_logs(first)
     before = contents(first)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One upscale, started in the console, while every feature is in use. Each test checks what one of them saw."""
+"""One upscale, started in the console, while every feature is in use. Each test checks one feature."""
 
 from __future__ import annotations
 
@@ -48,10 +48,10 @@ class Seen:
     report: ProbeReport = field(init=False)
     messages: Figures = field(init=False)
     documents: dict[str, float] = field(default_factory=dict)
-    """The seconds that Solr took to accept each."""
+    """The seconds that Solr took to accept each document."""
     refused_documents: list[str] = field(default_factory=list)
     log_ages: list[float] = field(default_factory=list)
-    """By how many seconds the backup store was behind."""
+    """Samples of the backup repository's lag, in seconds."""
     edge_statuses: list[int] = field(default_factory=list)
 
 
@@ -65,7 +65,7 @@ def node_in_service(lab: LabState) -> str:
 
 @contextmanager
 def repeating(*jobs: tuple[Callable[[], object], float, int]) -> Iterator[None]:
-    """Run each job in a thread of its own: a function, the seconds between its calls, and their greatest number."""
+    """Run each job in its own thread. A job is a function, its interval in seconds, and its maximum number of calls."""
     over = Event()
 
     def repeat(job: Callable[[], object], seconds: float, times: int) -> None:
@@ -85,7 +85,7 @@ def repeating(*jobs: tuple[Callable[[], object], float, int]) -> Iterator[None]:
 
 
 def upscale_in_the_console(name: str) -> None:
-    """The console is killed meanwhile, and shows the whole log afterwards."""
+    """Upscale, kill the console during the rollout, and assert that it shows the whole log afterwards."""
     before, console = sizes(name), Console(name)
     with console.visited() as operator:
         page = operator.page
@@ -166,9 +166,9 @@ def test_no_write_to_solr_fails_or_is_lost(seen: Seen, lab: LabState) -> None:
     assert seen.refused_documents == [] and set(seen.documents) <= solr.found(lab.nodes[0].name)
 
 
-def test_binary_logs_keep_reaching_the_store(seen: Seen) -> None:
-    print(f"the store was at most {max(seen.log_ages):.0f} s behind")
-    assert seen.log_ages != sorted(seen.log_ages), "none was sent meanwhile"
+def test_binary_logs_keep_being_uploaded(seen: Seen) -> None:
+    print(f"the repository was at most {max(seen.log_ages):.0f} s behind")
+    assert seen.log_ages != sorted(seen.log_ages), "no binary log was uploaded during the upscale"
     assert max(seen.log_ages) < LOGS_SECONDS
 
 
@@ -178,7 +178,7 @@ def test_neither_deploy_nor_upscale_raises_an_alert(seen: Seen, environment: Env
     assert {"deploy", "resize"} <= {mark["kind"] for mark in metrics(environment)["marks"]}
 
 
-def test_a_store_of_metrics_has_what_was_recorded_while_it_was_away(seen: Seen, environment: Environment) -> None:
+def test_metrics_store_catches_up_after_its_downtime(seen: Seen, environment: Environment) -> None:
     def started(node: str) -> float:
         return datetime.fromisoformat(json.loads(incus("query", f"/1.0/instances/{node}"))["last_used_at"]).timestamp()
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A lab whose grid has three machines, and a small application in it: `pytest tests/members`.
+"""A lab with three grid machines and a small application: `pytest tests/members`.
 
 The lab is the one that TRIVET_MEMBERS_LAB names, by default ``members``; it is created if missing.
 """
@@ -29,7 +29,7 @@ SECONDS = 900
 
 
 class Site:
-    """A grid with environments of a small application, whose page tells its text and how often it was deployed."""
+    """A grid with environments of a small application, whose page shows a text and the number of deploys."""
 
     def __init__(self, clone: Clone) -> None:
         assert clone.lab.builder is not None
@@ -38,39 +38,39 @@ class Site:
         self.machines = [node.name for node in clone.lab.grid_machines]
 
     def trivet(self, *words: str, code: int = 0, seconds: float = SECONDS) -> str:
-        """What a command of the first machine's root says."""
-        asked = ["incus", "exec", self.first, "--", "trivet", *words]
-        done = subprocess.run(
-            asked, capture_output=True, text=True, timeout=seconds, stdin=subprocess.DEVNULL, check=False
+        """Run ``trivet`` as root on the first machine, and return its output."""
+        command = ["incus", "exec", self.first, "--", "trivet", *words]
+        result = subprocess.run(
+            command, capture_output=True, text=True, timeout=seconds, stdin=subprocess.DEVNULL, check=False
         )
-        assert done.returncode == code, done.stdout + done.stderr
-        return done.stdout + done.stderr
+        assert result.returncode == code, result.stdout + result.stderr
+        return result.stdout + result.stderr
 
     def push(self, branch: str, text: str) -> str:
-        """Push a text to a branch; what the client saw."""
+        """Push a text to a branch, and return the output."""
         (self.clone.folder / "pub" / "text.txt").write_text(text, encoding="utf-8")
         self.clone.git("checkout", "--quiet", "-B", branch)
         self.clone.commit()
-        code, told = self.clone.push(branch)
-        assert code == 0, told
-        return told
+        code, output = self.clone.push(branch)
+        assert code == 0, output
+        return output
 
     def info(self, branch: str) -> dict[str, Any]:
-        """What is known of an environment."""
-        found: dict[str, Any] = json.loads(self.trivet("environment", "info", branch, "--json"))
-        return found
+        """Return the details of an environment."""
+        details: dict[str, Any] = json.loads(self.trivet("environment", "info", branch, "--json"))
+        return details
 
     def machine(self, branch: str) -> str:
-        """The machine that an environment lives on."""
+        """Return the machine that hosts an environment."""
         return str(self.info(branch)["machine"])
 
     def states(self) -> dict[str, str]:
-        """The state of each machine."""
-        said = json.loads(self.trivet("grid", "list", "--json"))["machines"]
-        return {item["name"]: item["state"] for item in said}
+        """Return the state of each machine."""
+        machines = json.loads(self.trivet("grid", "list", "--json"))["machines"]
+        return {item["name"]: item["state"] for item in machines}
 
     def page(self, host: str) -> str:
-        """What the router answers for a host; the status when it is not 200."""
+        """Request a host's page through the router. Return its text, or the status if that is not 200."""
         connection = http.client.HTTPConnection(self.clone.address, timeout=30)
         try:
             connection.request("GET", "/", headers={"Host": host})
@@ -81,29 +81,29 @@ class Site:
             connection.close()
 
     def inside(self, branch: str, script: str) -> str:
-        """What a script of the application of a branch says."""
+        """Run a script in a branch's application, and return its output."""
         return self.trivet("environment", "ssh", branch, "--", "sh", "-c", script)
 
     def reaches(self, branch: str, address: str, port: int) -> bool:
-        """Whether the application of a branch has a connection."""
+        """Return whether a branch's application can connect to an address."""
         script = f"timeout 3 bash -c 'echo >/dev/tcp/{address}/{port}' && echo reached || echo refused"
         return "reached" in self.inside(branch, script)
 
     def reaches_page(self, machine: str, branch: str) -> bool:
-        """Whether a machine itself reaches the application of a branch."""
+        """Return whether a machine can connect to a branch's application."""
         address = re.sub(r"^http://(.*):\d+/$", r"\1", self.info(branch)["url"])
         script = f"timeout 3 bash -c 'echo >/dev/tcp/{address}/{NGINX_PORT.default}' && echo reached || echo refused"
         return "reached" in incus("exec", machine, "--", "sh", "-c", script)
 
     def incus(self, machine: str, *words: str) -> str:
-        """What Incus of a machine says."""
+        """Run ``incus`` on a machine, and return its output."""
         return incus("exec", machine, "--", "incus", *words)
 
     @contextmanager
     def memory_taken(self, machine: str, leave_mib: int) -> Iterator[None]:
-        """Have a program use the memory of a machine but for a rest."""
-        said = json.loads(self.trivet("grid", "list", "--json"))["machines"]
-        free = next(item["free_mib"] for item in said if item["name"] == machine)
+        """Occupy all but ``leave_mib`` of a machine's free memory."""
+        machines = json.loads(self.trivet("grid", "list", "--json"))["machines"]
+        free = next(item["free_mib"] for item in machines if item["name"] == machine)
         script = f"x = bytearray({free - leave_mib} * 2**20); x[::4096] = b'1' * len(x[::4096]); input()"
         with subprocess.Popen(
             ["incus", "exec", machine, "--", "python3", "-c", f"{script}"], stdin=subprocess.PIPE
@@ -124,16 +124,16 @@ class Site:
 
 
 def until(happened: Callable[[], bool], seconds: float) -> None:
-    """Wait until something has happened; fails when it does not in time."""
+    """Wait for a condition. Fail on timeout."""
     end = time.monotonic() + seconds
     while not happened():
-        assert time.monotonic() < end, "it did not happen in time"
+        assert time.monotonic() < end, "timed out waiting for the condition"
         time.sleep(0.5)
 
 
 @pytest.fixture(scope="session")
 def lab() -> LabState:
-    """The lab, converged, whose branches are environments."""
+    """The converged lab, with branch environments enabled."""
     name = os.environ.get("TRIVET_MEMBERS_LAB", "members")
     if not (labs_directory() / name).is_dir():
         trivet("lab", "up", name, "--like", "integration", "--grid-machines", "3", timeout=1800)
@@ -148,9 +148,9 @@ def site(lab: LabState, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Si
     """The grid, with an environment of the branch ``main``."""
     folder = tmp_path_factory.mktemp("members") / "note"
     shutil.copytree(collection_root() / "tests" / "applications" / "note", folder)
-    made = Site(clone := Clone(lab, folder))
+    grid = Site(clone := Clone(lab, folder))
     clone.git("init", "--quiet", "-b", "main")
-    made.push("main", "first")
-    yield made
-    for item in json.loads(made.trivet("environment", "list", "--json"))["environments"]:
-        made.trivet("environment", "delete", f"{item['project']}:{item['branch']}", "--yes")
+    grid.push("main", "first")
+    yield grid
+    for item in json.loads(grid.trivet("environment", "list", "--json"))["environments"]:
+        grid.trivet("environment", "delete", f"{item['project']}:{item['branch']}", "--yes")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three nodes begin to encrypt what goes between them while customers go on: `bin/test mesh`."""
+"""Enable encryption between three nodes under load: `bin/test mesh`."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from trivet.results import ResultKind, save_results
 RATE = 25.0
 COST_SECONDS = 60
 LEAST_BYTES = 1_000_000
-"""Of a capture: one that has nothing would have no clear text either."""
+"""The minimum size of a capture. An empty one would trivially contain no clear text."""
 CLEAR = {
     "a query": b"INSERT INTO",
     "a session": b"sess_",
@@ -32,7 +32,7 @@ CLEAR = {
     "a file": b"trusted.glusterfs",
     "a page": b"HTTP/1.1 200",
 }
-"""Words of each that the load makes the nodes say to one another."""
+"""Byte sequences that the load causes the nodes to exchange."""
 
 
 @pytest.fixture(scope="module")
@@ -48,7 +48,7 @@ def setting(name: str) -> Path:
 
 
 def under_load(what: str, lab: LabState, work: Callable[[], object]) -> None:
-    """Do something while the probe asks; nothing fails, and each order is there."""
+    """Run ``work`` under load, and assert that no request fails and no order is lost."""
     report, _ = measured(Environment.load(lab.name).description, RATE, lambda _listener: work())
     record(what, report)
     assert report.total.failures == 0, report.failures
@@ -56,13 +56,13 @@ def under_load(what: str, lab: LabState, work: Callable[[], object]) -> None:
 
 
 def used_seconds(lab: LabState) -> float:
-    """Processor time that the nodes have used since they started."""
+    """Return the CPU time that the nodes have used since they started."""
     states = [json.loads(incus("query", f"/1.0/instances/{node.name}/state")) for node in lab.nodes]
     return float(sum(state["cpu"]["usage"] for state in states)) / 1e9
 
 
 def cost(lab: LabState) -> dict[str, float]:
-    """What the same load costs, as long as nothing else happens: milliseconds of customers and of processors."""
+    """Measure latency and CPU time per request under a constant load."""
     began = used_seconds(lab)
     report, _ = measured(Environment.load(lab.name).description, RATE, lambda _listener: time.sleep(COST_SECONDS))
     used = used_seconds(lab) - began
@@ -76,7 +76,7 @@ def cost(lab: LabState) -> dict[str, float]:
 
 
 def captured(lab: LabState, folder: Path) -> bytes:
-    """All that the first node sends to the others' own addresses, and gets from them, under load."""
+    """Capture the traffic between the first node and the others' own addresses, under load."""
     first, *others = lab.nodes
     link = json.loads(incus("query", f"/1.0/instances/{first.name}/state"))["network"]["eth0"]["host_name"]
     file = folder / "packets"
@@ -85,45 +85,47 @@ def captured(lab: LabState, folder: Path) -> bytes:
     with subprocess.Popen(command, stderr=subprocess.DEVNULL) as capture:
         under_load("a capture between the nodes", lab, lambda: None)
         capture.terminate()
-    said = file.read_bytes()
-    assert len(said) > LEAST_BYTES
-    return said
+    packets = file.read_bytes()
+    assert len(packets) > LEAST_BYTES
+    return packets
 
 
 @pytest.fixture(scope="module")
 def without(lab: LabState) -> dict[str, float]:
-    """The cost before there is a mesh."""
+    """The cost without the mesh."""
     return cost(lab)
 
 
-def test_without_it_all_can_be_read(lab: LabState, tmp_path: Path, without: dict[str, float]) -> None:
+def test_traffic_is_readable_without_the_mesh(lab: LabState, tmp_path: Path, without: dict[str, float]) -> None:
     assert without["cpu_ms_per_request"] > 0
-    said = captured(lab, tmp_path)
-    assert [what for what, word in CLEAR.items() if word not in said] == []
+    packets = captured(lab, tmp_path)
+    assert [what for what, word in CLEAR.items() if word not in packets] == []
 
 
-def test_it_is_switched_on_while_customers_go_on(lab: LabState) -> None:
+def test_mesh_is_enabled_under_load(lab: LabState) -> None:
     setting(lab.name).write_text("mesh_enabled: true\n")
     under_load("the mesh is switched on", lab, lambda: trivet("converge", lab.name, timeout=1800))
     assert healthy(lab.name)
 
 
-def test_with_it_nothing_can(lab: LabState, tmp_path: Path) -> None:
-    said = captured(lab, tmp_path)
-    assert [what for what, word in CLEAR.items() if word in said] == []
+def test_traffic_is_unreadable_with_the_mesh(lab: LabState, tmp_path: Path) -> None:
+    packets = captured(lab, tmp_path)
+    assert [what for what, word in CLEAR.items() if word in packets] == []
     dropped = on(lab.nodes[0].name, "nft list table inet trivet_mesh | grep 'not encrypted'")
     assert "packets 0 " in dropped
 
 
-def test_it_costs_less_than_twice_the_processor_time(lab: LabState, without: dict[str, float]) -> None:
-    found = cost(lab)
-    more = {f"{name}_ratio": round(found[name] / without[name], 2) for name in found}
-    told = {f"{name}_without": value for name, value in without.items()}
-    save_results(ResultKind.MESH, {**told, **{f"{name}_with": value for name, value in found.items()}, **more})
-    assert more["cpu_ms_per_request_ratio"] < 2
+def test_mesh_costs_less_than_twice_the_cpu_time(lab: LabState, without: dict[str, float]) -> None:
+    with_mesh = cost(lab)
+    ratios = {f"{name}_ratio": round(with_mesh[name] / without[name], 2) for name in with_mesh}
+    baseline = {f"{name}_without": value for name, value in without.items()}
+    save_results(
+        ResultKind.MESH, {**baseline, **{f"{name}_with": value for name, value in with_mesh.items()}, **ratios}
+    )
+    assert ratios["cpu_ms_per_request_ratio"] < 2
 
 
-def test_new_keys_take_the_place_of_the_old_ones(lab: LabState) -> None:
+def test_keys_are_rotated_under_load(lab: LabState) -> None:
     keys = "wg show trivet0 public-key; wg show trivet0 peers"
     old = set(on(lab.nodes[0].name, keys).split())
     environment = load_environment(lab.name)
@@ -136,11 +138,11 @@ def test_new_keys_take_the_place_of_the_old_ones(lab: LabState) -> None:
     assert healthy(lab.name)
 
 
-def test_one_without_it_is_told_and_takes_no_customers(lab: LabState) -> None:
+def test_status_reports_a_stopped_mesh(lab: LabState) -> None:
     last = lab.nodes[-1].name
     on(last, "systemctl stop trivet-mesh")
     try:
-        told = subprocess.run(["trivet", "status", lab.name], capture_output=True, text=True, timeout=120)
-        assert told.returncode != 0 and "trivet-mesh" in told.stdout
+        status = subprocess.run(["trivet", "status", lab.name], capture_output=True, text=True, timeout=120)
+        assert status.returncode != 0 and "trivet-mesh" in status.stdout
     finally:
         on(last, "systemctl start trivet-mesh")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The cost of metrics, alert rules and autoscaling: `bin/test metrics`. The tests follow one another."""
+"""The cost of metrics, alert rules and autoscaling: `bin/test metrics`. The tests depend on their order."""
 
 from __future__ import annotations
 
@@ -39,18 +39,18 @@ def ticks(process):
         return sum(map(int, (process / "stat").read_text().rpartition(")")[2].split()[11:15]))
     except OSError:
         return 0
-said = subprocess.check_output("systemctl show --value -p MainPID trivet-metrics trivet-metrics-store".split())
-own = [pathlib.Path("/proc", number) for number in said.decode().split()]
+pids = subprocess.check_output("systemctl show --value -p MainPID trivet-metrics trivet-metrics-store".split())
+own = [pathlib.Path("/proc", number) for number in pids.decode().split()]
 memory = sum(int((process / "statm").read_text().split()[1]) for process in own) // 256
 print(sum(map(ticks, pathlib.Path("/proc").glob("[0-9]*"))), sum(map(ticks, own)), memory)"""
-"""Ticks of all processes and of the two units, each with its children; the resident MiB of those two."""
+"""Prints the CPU ticks of all processes and of the two units, including children, and the units' resident MiB."""
 
 
 @pytest.fixture(scope="module")
 def lab() -> Environment:
     converged(LAB, configure=lambda lab: (lab.inventory / "group_vars/all/metrics.yml").write_text(SETTINGS))
-    clear_alerts(made := load_environment(LAB))
-    return made
+    clear_alerts(environment := load_environment(LAB))
+    return environment
 
 
 @pytest.fixture(scope="module")
@@ -60,7 +60,7 @@ def deployed(lab: Environment, tmp_path_factory: pytest.TempPathFactory) -> None
     trivet("deploy", LAB, str(with_slow_pages(shop)), "--yes")
 
 
-def test_what_it_costs(lab: Environment) -> None:
+def test_metrics_overhead(lab: Environment) -> None:
     node = lab.nodes[1].name
 
     def used() -> list[int]:
@@ -71,14 +71,14 @@ def test_what_it_costs(lab: Environment) -> None:
     after = used()
     whole, own, memory = after[0] - before[0], after[1] - before[1], after[2]
     plain, recorded = map(float, incus("exec", node, "--", "python3", "-c", SIDE_BY_SIDE).split())
-    print(f"processor {own} of {whole} ticks; memory {memory} MiB; median {plain:.5f} s and {recorded:.5f} s")
-    # The goals stand in docs/figures.json. These bounds hold on a busy machine too.
+    print(f"CPU {own} of {whole} ticks; memory {memory} MiB; median {plain:.5f} s and {recorded:.5f} s")
+    # The targets are in docs/figures.json. These looser bounds also hold on a busy machine.
     assert own < 0.1 * whole and memory <= 80 and recorded - plain < 0.001
 
 
 @pytest.mark.piece(number=2)
-def test_a_web_node_comes_with_the_load_and_goes(lab: Environment, deployed: None) -> None:
-    """48 workers take 240 such requests a second; at 150 they are 62 % full."""
+def test_autoscaling_adds_and_removes_a_web_node(lab: Environment, deployed: None) -> None:
+    """48 workers handle 240 of these requests per second; at 150 they are 62% busy."""
     page, seen = "/nap?ms=200", []
     watching = Run("web", "autoscale", LAB, "--watch")
     try:
@@ -105,7 +105,7 @@ def test_a_web_node_comes_with_the_load_and_goes(lab: Environment, deployed: Non
 
 
 @pytest.mark.piece(number=2)
-def test_a_machine_that_does_not_boot_is_removed_and_not_made_again_at_once(lab: Environment) -> None:
+def test_machine_that_does_not_boot_is_removed_and_not_retried_immediately(lab: Environment) -> None:
     settings, name = lab.inventory / "group_vars" / "all" / "metrics.yml", f"{LAB}-web-1"
     settings.write_text(SETTINGS.replace("{max", "{min: 1, max"))
     try:
@@ -122,9 +122,9 @@ def test_a_machine_that_does_not_boot_is_removed_and_not_made_again_at_once(lab:
         settings.write_text(SETTINGS)
 
 
-def test_each_rule_fires_once_and_is_over_again(lab: Environment, deployed: None) -> None:
-    """Yesterday's quick answers and a disk that fills are given to the stores; the rest happens."""
-    assert alerts(lab) == [], "neither the load nor the web nodes have set one off"
+def test_each_rule_fires_once_and_resolves(lab: Environment, deployed: None) -> None:
+    """Yesterday's fast responses and a filling disk are imported into the stores. The rest is real load."""
+    assert alerts(lab) == [], "the load or the web nodes triggered an alert"
     now = int(time.time())
     disk = '{instance="staged",path="/var"}'
     lines = [f"trivet_disk_free_ratio{disk} 0.3 {at}000" for at in range(now - 60, now + 480, 15)]
@@ -148,7 +148,7 @@ def test_each_rule_fires_once_and_is_over_again(lab: Environment, deployed: None
         eventually(lambda: alerts(lab) == [(rule, state) for rule in rules for state in ("noticed", "resolved")], 720)
 
 
-def test_turning_it_off_fails_no_request_and_leaves_nothing_running(lab: Environment) -> None:
+def test_disabling_metrics_fails_no_request_and_stops_the_units(lab: Environment) -> None:
     (lab.inventory / "group_vars" / "all" / "metrics.yml").write_text("php_fpm_max_children: 16\n")
     with customers(lab, "/", 10) as answers:
         trivet("converge", LAB, timeout=1800)

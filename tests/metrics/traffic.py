@@ -45,7 +45,7 @@ def with_slow_pages(shop: Path) -> Path:
 
 
 def get(lab: Environment, target: str, number: int = 0) -> tuple[int, float, str]:
-    """Status, seconds and id of a customer's request."""
+    """Request a page, and return the status, the seconds and the request ID."""
     began = time.monotonic()
     try:
         with closing(HTTPConnection(lab.gateways[number % 3], timeout=60)) as connection:
@@ -59,7 +59,7 @@ def get(lab: Environment, target: str, number: int = 0) -> tuple[int, float, str
 
 @contextmanager
 def customers(lab: Environment, target: str, rate: float, at_once: int = 400) -> Iterator[list[tuple[int, float, str]]]:
-    """They come at a rate, whether or not earlier ones were answered; for half an hour at most."""
+    """Send requests at a constant rate, without waiting for responses, for at most half an hour."""
     answers, over, began = [], threading.Event(), time.monotonic()
 
     def come() -> None:
@@ -79,12 +79,12 @@ def customers(lab: Environment, target: str, rate: float, at_once: int = 400) ->
 
 
 def eventually(condition, seconds: float) -> None:
-    """For questions that cost the nodes something."""
+    """Wait for a condition that is expensive to check, polling slowly."""
     until(lambda: condition() or time.sleep(8), seconds)
 
 
 def alerts(lab: Environment) -> list[tuple[str, str]]:
-    """Problem and state of each alert since ``clear_alerts``, without the ends of earlier incidents."""
+    """Return the problem and state of each alert since ``clear_alerts``, except resolutions of earlier incidents."""
     lines = "".join(on(node.name, f"cat {ALERTS} 2>/dev/null || true") for node in lab.nodes).splitlines()
     sent = [json.loads(line) for line in lines]
     begun = {alert["incident"] for alert in sent if alert["state"] != "resolved"}

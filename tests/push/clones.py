@@ -17,11 +17,7 @@ MARK = "pub/assets/push.txt"
 
 
 class Clone:
-    """A work tree of the demo shop.
-
-    Args:
-        folder: Where it is.
-    """
+    """A working tree of the demo shop."""
 
     def __init__(self, lab: LabState, folder: Path) -> None:
         self.lab = lab
@@ -31,13 +27,13 @@ class Clone:
 
     @property
     def ssh(self) -> list[str]:
-        """SSH as a client that may push."""
+        """The SSH command of a client that may push."""
         files = self.lab.ssh_key.parent
         known = ["-o", f"UserKnownHostsFile={files / 'known_hosts'}", "-o", "IdentitiesOnly=yes", "-o", "BatchMode=yes"]
         return ["ssh", "-i", str(files / "push_ed25519"), *known]
 
     def git(self, *words: str) -> str:
-        """What Git answers, which must succeed."""
+        """Run Git, which must succeed, and return its output."""
         identity = ["-c", "user.name=test", "-c", "user.email=test@example.org"]
         return subprocess.run(
             ["git", *identity, *words],
@@ -49,19 +45,19 @@ class Clone:
         ).stdout.strip()
 
     def commit(self, *more: str) -> str:
-        """Commit all there is; its id."""
+        """Commit all changes, and return the commit ID."""
         self.git("add", "--all")
         self.git("commit", "--quiet", "--message", "a change", *more)
         return self.git("rev-parse", "HEAD")
 
     def push(self, what: str = "production") -> tuple[int, str]:
-        """Push by force; exit code, and what the client saw."""
-        done = self.begin(what)
-        told = done.communicate(timeout=PUSH_SECONDS)[0]
-        return done.returncode, told
+        """Force-push, and return the exit code and output."""
+        process = self.begin(what)
+        output = process.communicate(timeout=PUSH_SECONDS)[0]
+        return process.returncode, output
 
     def begin(self, what: str = "production") -> subprocess.Popen[str]:
-        """Begin a push by force."""
+        """Start a force-push."""
         return subprocess.Popen(
             ["git", "push", "--force", f"git@{self.address}:shop.git", what],
             cwd=self.folder,
@@ -73,7 +69,7 @@ class Clone:
         )
 
     def there(self) -> str:
-        """The commit that the branch of the environment is at."""
+        """Return the commit of the remote production branch."""
         listed = self.git("ls-remote", f"git@{self.address}:shop.git", "refs/heads/production")
         return listed.split("\t")[0]
 
@@ -83,21 +79,21 @@ class Clone:
 
 
 def cloned(lab: LabState, folder: Path) -> Clone:
-    """The demo shop in a work tree of its own."""
-    made = Clone(lab, folder)
+    """Create a working tree with the demo shop."""
+    clone = Clone(lab, folder)
     shutil.copytree(collection_root() / "demo" / "store", folder)
-    made.git("init", "--quiet", "-b", "production")
-    made.commit()
-    return made
+    clone.git("init", "--quiet", "-b", "production")
+    clone.commit()
+    return clone
 
 
 def shown(clone: Clone) -> set[str]:
-    """What the gateways answer for the file that the tests change; every proxy may ask any node."""
-    found = set()
+    """Return the gateways' distinct responses for the test file. Repeat, since each proxy may use any node."""
+    responses = set()
     for address in clone.lab.gateways * 5:
         connection = http.client.HTTPConnection(address, timeout=10)
         connection.request("GET", "/assets/push.txt", headers={"Host": "shop.example"})
         answer = connection.getresponse()
-        found.add(answer.read().decode() if answer.status == 200 else str(answer.status))
+        responses.add(answer.read().decode() if answer.status == 200 else str(answer.status))
         connection.close()
-    return found
+    return responses

@@ -22,12 +22,12 @@ def lab() -> Iterator[LabState]:
 
 @pytest.fixture
 def clone(lab: LabState, tmp_path: Path) -> Clone:
-    """The demo shop as it was pushed first, in a work tree of its own."""
+    """A new working tree with the unchanged demo shop."""
     return cloned(lab, tmp_path / "shop")
 
 
 @pytest.fixture(scope="module")
 def integrated(lab: LabState) -> LabState:
-    """The lab, whose project has environments for its branches and a viewer."""
+    """The lab, with branch environments and a viewer."""
     set_up_branches(lab)
     return lab

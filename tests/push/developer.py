@@ -31,12 +31,12 @@ trivet_projects:
 
 @dataclass
 class Desk:
-    """What a developer has: a clone, a key, and no right on the grid machine."""
+    """A developer with a clone and a key, but no shell on the grid machine."""
 
     clone: Clone
 
     def asks(self, *words: str, key: str = "push_ed25519", stdin: str = "") -> tuple[int, str]:
-        """Exit code and answer of the grid machine to words by SSH."""
+        """Send a command to the grid machine over SSH, and return its exit code and output."""
         ssh = [word.replace("push_ed25519", key) for word in self.clone.ssh]
         done = subprocess.run(
             [*ssh, f"git@{self.clone.address}", *words],
@@ -49,10 +49,10 @@ class Desk:
         return done.returncode, done.stdout if done.returncode == 0 else done.stdout + done.stderr
 
     def page(self, branch: str, path: str = "/assets/push.txt") -> tuple[int, str]:
-        """What the router answers for the environment of a branch."""
-        code, told = self.asks("environment", "info", branch, "--json")
-        assert code == 0, told
-        host = told.partition('"host": "')[2].partition('"')[0]
+        """Request a page of a branch environment through the router."""
+        code, output = self.asks("environment", "info", branch, "--json")
+        assert code == 0, output
+        host = output.partition('"host": "')[2].partition('"')[0]
         connection = http.client.HTTPConnection(self.clone.address, timeout=60)
         connection.request("GET", path, headers={"Host": host})
         answer = connection.getresponse()

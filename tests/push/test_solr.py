@@ -26,7 +26,7 @@ print(u.urlopen(f"{core}/select?q=*:*").read().decode())
 """
 
 
-def test_a_branch_has_the_index_of_its_parent_and_outlasts_a_bad_core(integrated: LabState, tmp_path: Path) -> None:
+def test_branch_copies_the_parents_index_and_survives_an_invalid_core(integrated: LabState, tmp_path: Path) -> None:
     project = with_solr(shutil.copytree(Path(__file__).parents[1] / "applications" / "note", tmp_path / "note"))
     edit(project / ".magento.app.yaml", "type: php:8.2", "type: php:8.4")
     desk = Desk(clone := Clone(integrated, project))
@@ -36,8 +36,8 @@ def test_a_branch_has_the_index_of_its_parent_and_outlasts_a_bad_core(integrated
         return outcome[1]
 
     def documents(branch: str, new: str = "") -> set[str]:
-        said = succeed(desk.asks("ssh", branch, "python3", stdin=IN_A_BRANCH.replace("NEW", repr(new))))
-        return {item["id"] for item in json.loads(said)["response"]["docs"]}
+        response = succeed(desk.asks("ssh", branch, "python3", stdin=IN_A_BRANCH.replace("NEW", repr(new))))
+        return {item["id"] for item in json.loads(response)["response"]["docs"]}
 
     clone.git("init", "--quiet", "-b", "main")
     clone.commit()
@@ -51,8 +51,8 @@ def test_a_branch_has_the_index_of_its_parent_and_outlasts_a_bad_core(integrated
         with (project / ".magento" / "services.yaml").open("a") as services:
             services.write('    configuration: {cores: {collection1: {conf_dir: !archive "core"}}}\n')
         clone.commit()
-        code, told = clone.push("main")
-        assert code != 0 and "Solr rejected the core collection1" in told, told
+        code, output = clone.push("main")
+        assert code != 0 and "Solr rejected the core collection1" in output, output
         assert documents("main") == {"first"}
     finally:
         for branch in ("feature/x", "main"):

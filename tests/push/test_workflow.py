@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""From a branch to production by the key of a developer: push, branch, change, merge; and what a viewer may not."""
+"""A developer's workflow over SSH (push, branch, merge to production), and the limits of a viewer."""
 
 from __future__ import annotations
 
@@ -19,42 +19,42 @@ pytestmark = pytest.mark.piece(number=2)
 
 @pytest.fixture
 def desk(integrated: LabState, tmp_path: Path) -> Iterator[Desk]:
-    made = Desk(cloned(integrated, tmp_path / "shop"))
-    yield made
+    developer = Desk(cloned(integrated, tmp_path / "shop"))
+    yield developer
     for branch in ("feature/x", "main"):
-        made.asks("environment", "delete", branch)
+        developer.asks("environment", "delete", branch)
     incus("exec", f"{integrated.name}-grid", "--", "su", "-s", "/bin/sh", "git", "-c", FORGET)
 
 
-def test_a_change_goes_from_a_branch_to_production(desk: Desk) -> None:
+def test_change_is_merged_from_a_branch_to_production(desk: Desk) -> None:
     clone = desk.clone
-    # Branches of one history: Git merges no others.
+    # Start from production's commit: Git does not merge unrelated histories.
     clone.git("fetch", "--quiet", f"git@{clone.address}:shop.git", "production")
     clone.git("checkout", "--quiet", "--force", "-B", "main", "FETCH_HEAD")
     changed(desk, "first")
-    code, told = clone.push("main")
-    assert code == 0, told
+    code, output = clone.push("main")
+    assert code == 0, output
     assert desk.page("main") == (200, "first")
-    code, told = desk.asks("branch", "feature/x", "main")
-    assert code == 0, told
+    code, output = desk.asks("branch", "feature/x", "main")
+    assert code == 0, output
     assert desk.page("feature/x") == (200, "first")
     clone.git("fetch", f"git@{clone.address}:shop.git", "feature/x:feature/x")
     clone.git("checkout", "--quiet", "feature/x")
     commit = changed(desk, "second")
-    code, told = clone.push("feature/x")
-    assert code == 0, told
+    code, output = clone.push("feature/x")
+    assert code == 0, output
     assert (desk.page("feature/x"), desk.page("main")) == ((200, "second"), (200, "first"))
-    code, told = desk.asks("environment", "merge", "feature/x")
-    assert code == 0 and f"into main and deployed {commit[:7]}" in told, told
+    code, output = desk.asks("environment", "merge", "feature/x")
+    assert code == 0 and f"into main and deployed {commit[:7]}" in output, output
     assert desk.page("main") == (200, "second")
-    code, told = desk.asks("environment", "merge", "main", "production")
-    assert code == 0, told
+    code, output = desk.asks("environment", "merge", "main", "production")
+    assert code == 0, output
     assert shown(clone) == {"second"}
     listed = desk.asks("activity", "list", "feature/x")[1]
     assert "branch" in listed and "push" in listed and "lab" in listed
 
 
-def test_an_application_is_entered_without_a_right_on_the_machine(desk: Desk, tmp_path: Path) -> None:
+def test_ssh_into_an_application_needs_no_shell_on_the_grid_machine(desk: Desk, tmp_path: Path) -> None:
     clone = desk.clone
     clone.git("checkout", "--quiet", "-b", "main")
     changed(desk, "first")
@@ -70,11 +70,11 @@ def test_an_application_is_entered_without_a_right_on_the_machine(desk: Desk, tm
     target = f"{name.partition(chr(34))[0]}:/app/pub/media/"
     subprocess.run(["rsync", "-e", ssh, "--recursive", f"{tmp_path}/media/", target], check=True, timeout=120)
     assert desk.asks("ssh", "main", "cat 'pub/media/a b.txt'") == (0, "by rsync")
-    # The controller asks the same by the words that nodes have.
+    # The controller uses the same command as for nodes.
     assert trivet("ssh", f"{clone.lab.name}:main", "--", "printenv", "MAGENTO_CLOUD_BRANCH").stdout == "main\n"
 
 
-def test_a_viewer_sees_and_changes_nothing(desk: Desk) -> None:
+def test_viewer_can_list_but_not_change(desk: Desk) -> None:
     clone = desk.clone
     clone.git("checkout", "--quiet", "-b", "main")
     changed(desk, "first")
@@ -82,8 +82,8 @@ def test_a_viewer_sees_and_changes_nothing(desk: Desk) -> None:
     viewer = "viewer_ed25519"
     assert "main" in desk.asks("environment", "list", key=viewer)[1]
     for words in (("ssh", "main"), ("environment", "delete", "main"), ("db", "dump", "main"), ("branch", "y", "main")):
-        code, told = desk.asks(*words, key=viewer)
-        assert code == 1 and "vera has the role viewer on" in told
+        code, output = desk.asks(*words, key=viewer)
+        assert code == 1 and "vera has the role viewer on" in output
     there = clone.there()
     ssh = " ".join(word.replace("push_ed25519", viewer) for word in clone.ssh)
     push = subprocess.run(

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Staging gets the data of production, from one environment to the other: `bin/test sync`."""
+"""Sync data from production to staging: `bin/test sync`."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def production() -> LabState:
 
 @pytest.fixture(scope="module")
 def staging() -> LabState:
-    """One node: data go to whatever is not production."""
+    """One node, since any non-production environment can be the target."""
     trivet("lab", "up", STAGING, "--like", "integration", timeout=1800)
     trivet("converge", STAGING, timeout=1800)
     return with_shop(STAGING)
@@ -47,7 +47,7 @@ def staging() -> LabState:
 
 @pytest.fixture(scope="module")
 def project(staging: LabState, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The shop, whose rules know its persons."""
+    """The shop, with a sanitization rule for the table ``person``."""
     folder = copy_demo_shop(staging.release, tmp_path_factory.mktemp("project") / "shop")
     file = folder / ".trivet" / "cleaning.yaml"
     rules = yaml.safe_load(file.read_text(encoding="utf-8"))
@@ -65,33 +65,31 @@ def database(lab: LabState, statement: str) -> str:
     return on(lab.nodes[0].name, f'mariadb --skip-column-names store -e "{statement}"').strip()
 
 
-def test_staging_has_the_orders_of_production_and_no_address(
+def test_staging_gets_productions_orders_with_sanitized_addresses(
     production: LabState, staging: LabState, project: Path, tmp_path: Path
 ) -> None:
-    # Staging continues with these numbers after the sync. They must be above those that it has given out.
+    # Staging continues with these IDs after the sync. They must be above those that it has already assigned.
     database(production, "ALTER TABLE store_order AUTO_INCREMENT = 1000000")
     bought, _ = measured(Environment.load(production.name).description, RATE, lambda _heard: time.sleep(LOAD_SECONDS))
     assert bought.orders is not None and bought.orders.acknowledged > 0
     database(production, PERSONS)
-    words = ("sync", staging.name, "--from", production.name, "--database", "--media", "--project", str(project))
-    # Staging has visitors, too, who wait for a moment.
-    report, _ = measured(Environment.load(staging.name).description, RATE, lambda _heard: trivet(*words, "--yes"))
+    command = ("sync", staging.name, "--from", production.name, "--database", "--media", "--project", str(project))
+    # Staging is under load too. Its requests are held briefly.
+    report, _ = measured(Environment.load(staging.name).description, RATE, lambda _heard: trivet(*command, "--yes"))
     record("Staging gets the data of production", report)
-    # Nobody waits in vain; the orders of Staging go with its database.
+    # No request fails. Staging's own orders are replaced with its database.
     assert set(report.total.failures_by_kind) <= {FailureKind.ORDER_LOST}, report.failures
 
     orders = "SELECT COUNT(*) FROM store_order"
     assert int(database(staging, orders)) >= int(database(production, orders)) > 0
     dump = tmp_path / "staging.sql.gz"
     trivet("db", "dump", staging.name, "--file", str(dump))
-    found = set(ADDRESS.findall(gzip.decompress(dump.read_bytes()).decode()))
-    assert len(found) >= 5000 and {address.rpartition("@")[2] for address in found} == {"example.com"}
+    addresses = set(ADDRESS.findall(gzip.decompress(dump.read_bytes()).decode()))
+    assert len(addresses) >= 5000 and {address.rpartition("@")[2] for address in addresses} == {"example.com"}
     assert healthy(staging.name)
 
 
-def test_an_address_that_no_rule_knows_leaves_staging_as_it_was(
-    production: LabState, staging: LabState, project: Path
-) -> None:
+def test_address_without_a_rule_aborts_the_sync(production: LabState, staging: LabState, project: Path) -> None:
     before = database(staging, "SELECT COUNT(*) FROM person")
     database(production, "CREATE OR REPLACE TABLE guest AS SELECT 'somebody@secret.de' AS said")
     with pytest.raises(AssertionError, match=r"guest"):

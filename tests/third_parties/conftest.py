@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One node and a grid machine, with what they get from others: `bin/test third-parties`. Tests follow one another.
+"""Third-party integrations on one node and a grid machine: `bin/test third-parties`. Tests depend on their order.
 
 The lab is the one that TRIVET_THIRD_PARTIES_LAB names, by default ``third-parties``. It is created if missing.
 """
@@ -23,7 +23,7 @@ written: list[dict[str, Any]] = []
 
 
 def settle(variables: dict[str, Any]) -> None:
-    """Put these into a vault file. Encrypting the same values again would make a converge copy the file again."""
+    """Write variables to a vault file, if they changed. Re-encrypting would make a converge copy the file again."""
     if written[-1:] == [variables]:
         return
     written.append(variables)

@@ -1,11 +1,11 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Converge PHP alone
+- name: Converge only PHP
   hosts: trivet_nodes
   become: true
   gather_facts: false
   pre_tasks:
-    - name: Look at what the node has
+    - name: Gather node facts
       trivet.commerce.node_facts:
         packages: true
   roles:

@@ -76,7 +76,7 @@ def _packages(folder: Path, api: str) -> dict[str, dict[str, str | bytes]]:
 
 
 def signing_key(home: Path) -> str:
-    """A new one; its public half."""
+    """Generate a signing key, and return its public key."""
     home.mkdir(mode=0o700)
     _run("gpg", "--homedir", home, "--batch", "--passphrase=", "--quick-generate-key", "vendor", "ed25519", "sign")
     _run("gpgconf", "--homedir", home, "--kill", "gpg-agent")
@@ -84,7 +84,7 @@ def signing_key(home: Path) -> str:
 
 
 def build(folder: Path, api: str, architecture: str) -> str:
-    """Make it in ``vendors`` of a folder, for an API number of PHP; the key that signs it."""
+    """Build the repository in ``folder``/vendors for a PHP API number, and return its public signing key."""
     root, home = folder / "vendors", folder / "keys"
     root.mkdir()
     for name, files in _packages(folder, api).items():

@@ -42,7 +42,7 @@ def settings() -> dict[str, Any]:
     on(GRID, SET_UP)
     on(NODE, f": >{ALERTS}")
     authority = on(GRID, "cat /opt/ca.pem")
-    assert authority, "without it a lab orders nothing"
+    assert authority, "a lab orders no certificate without a CA certificate"
     return {
         "grid_acme": True,
         "grid_console": True,
@@ -58,20 +58,20 @@ def settings() -> dict[str, Any]:
 
 
 def shown() -> str:
-    told = "openssl x509 -noout -issuer -serial -ext subjectAltName"
-    return on(GRID, f"openssl s_client -connect 127.0.0.1:443 </dev/null 2>/dev/null | {told}")
+    describe = "openssl x509 -noout -issuer -serial -ext subjectAltName"
+    return on(GRID, f"openssl s_client -connect 127.0.0.1:443 </dev/null 2>/dev/null | {describe}")
 
 
 def alerts() -> list[dict[str, Any]]:
     return [item for item in map(json.loads, on(NODE, f"cat {ALERTS}").splitlines()) if item["node"] == "grid"]
 
 
-def test_without_a_provider_it_is_refused(settings: dict[str, Any]) -> None:
+def test_requires_a_dns_provider(settings: dict[str, Any]) -> None:
     with pytest.raises(PlaybookError, match=r"invalid settings for grid_acme: .*acme_dns_provider"):
         converged(settings | {"acme_dns_provider": ""})
 
 
-def test_a_converge_orders_it(settings: dict[str, Any]) -> None:
+def test_converge_orders_the_certificate(settings: dict[str, Any]) -> None:
     assert converged(settings)
     assert "Pebble" in shown() and f"DNS:*.{DOMAIN}" in shown()
     assert on(GRID, "systemctl is-active trivet-acme.timer; systemctl is-enabled trivet-acme.timer").split() == [
@@ -82,7 +82,7 @@ def test_a_converge_orders_it(settings: dict[str, Any]) -> None:
     assert converged(settings) == [] and alerts() == []
 
 
-def test_a_failure_is_told_once_and_so_is_its_end(settings: dict[str, Any]) -> None:
+def test_failure_and_recovery_each_alert_once(settings: dict[str, Any]) -> None:
     before, process = shown(), on(GRID, "pgrep haproxy")
     on(GRID, f"chmod 644 /opt/provider; {AGE}")
     for _ in range(2):
@@ -90,13 +90,13 @@ def test_a_failure_is_told_once_and_so_is_its_end(settings: dict[str, Any]) -> N
             on(GRID, "systemctl start trivet-acme.service")
     (alert,) = alerts()
     assert alert["human_needed"] and "permission denied" in alert["reason"] and shown() == before
-    assert converged(settings) == [], "a failed order ends no converge"
+    assert converged(settings) == [], "a failed order must not fail the converge"
     on(GRID, f"chmod 755 /opt/provider; {AGE}; systemctl start trivet-acme.service")
     assert [(item["incident"], item["state"]) for item in alerts()[1:]] == [(alert["incident"], "resolved")]
     assert shown() != before and on(GRID, "pgrep haproxy") == process
 
 
-def test_turned_off_the_last_one_stays(settings: dict[str, Any]) -> None:
+def test_disabling_acme_keeps_the_last_certificate(settings: dict[str, Any]) -> None:
     before = shown()
     converged(settings | {"grid_acme": False})
     assert on(GRID, "systemctl is-active trivet-acme.timer || :").strip() == "inactive" and shown() == before

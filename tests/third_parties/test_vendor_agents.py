@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""New Relic and Blackfire come and go with their keys: real apt, PHP and systemd, and stand-ins for their packages."""
+"""New Relic and Blackfire are installed and removed with their keys: real apt, PHP and systemd, with fake packages."""
 
 from __future__ import annotations
 
@@ -36,12 +36,12 @@ def settings(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
 
 
 def found(script: str) -> set[str]:
-    said = on(NODE, script)
-    return {name for name in BOTH if name in said}
+    output = on(NODE, script)
+    return {name for name in BOTH if name in output}
 
 
 def serving() -> set[str]:
-    """What the PHP-FPM that runs has loaded."""
+    """Return the extensions that the running PHP-FPM has loaded."""
     return found("cat /proc/$(pgrep --oldest php-fpm)/maps")
 
 
@@ -49,22 +49,22 @@ def left() -> set[str]:
     return found("dpkg --list; find /etc/php /etc/apt /etc/systemd; systemctl list-units --all; ss -lx")
 
 
-def test_check_mode_touches_nothing(settings: dict[str, str]) -> None:
+def test_check_mode_changes_nothing(settings: dict[str, str]) -> None:
     assert converged(settings, check=True) and left() == set()
 
 
-def test_a_repository_with_another_signature_is_not_taken(settings: dict[str, str], tmp_path: Path) -> None:
+def test_rejects_a_repository_with_another_signature(settings: dict[str, str], tmp_path: Path) -> None:
     with pytest.raises(PlaybookError, match=r"trivet-blackfire\.sources was not written"):
         converged(settings | {"php_fpm_blackfire_signing_key": repository.signing_key(tmp_path / "other")})
     assert left() == set()
 
 
-def test_keys_bring_extensions_and_daemons(settings: dict[str, str]) -> None:
+def test_keys_install_extensions_and_daemons(settings: dict[str, str]) -> None:
     converged(settings)
     assert serving() == found("ss -lx") == BOTH and healthy(LAB)
-    told = """php -r 'echo get_cfg_var("newrelic.license"), " ", get_cfg_var("newrelic.appname");' 2>&1"""
-    assert on(NODE, f"runuser -u store -- {told}").split() == [LICENSE, f"store-{LAB}"]
-    assert on(NODE, f"runuser -u nobody -- {told}").split() == []
+    print_settings = """php -r 'echo get_cfg_var("newrelic.license"), " ", get_cfg_var("newrelic.appname");' 2>&1"""
+    assert on(NODE, f"runuser -u store -- {print_settings}").split() == [LICENSE, f"store-{LAB}"]
+    assert on(NODE, f"runuser -u nobody -- {print_settings}").split() == []
     assert LICENSE in on(NODE, "cat /etc/php/*/fpm/conf.d/99-trivet-newrelic.ini")
     assert on(NODE, f"runuser -u nobody -- grep -rls -e {LICENSE} -e {TOKEN} /etc /var/log || :") == ""
     assert on(NODE, "ps -o uid= -p $(systemctl show --value -p MainPID newrelic-daemon)").strip() != "0"
@@ -83,7 +83,7 @@ def test_without_keys_nothing_is_left() -> None:
     assert serving() == left() == set() and on(NODE, "php -r '' 2>&1") == "" and healthy(LAB)
 
 
-def test_an_agent_that_somebody_else_has_installed_stays(settings: dict[str, str]) -> None:
+def test_keeps_a_manually_installed_agent(settings: dict[str, str]) -> None:
     on(NODE, "dpkg --install /opt/vendors/newrelic-daemon_*.deb")
     try:
         assert converged({}) == [] and left() == {"newrelic"}
