@@ -12,6 +12,7 @@ import subprocess
 import sys
 import threading
 import time
+from collections.abc import Iterator
 from email.message import Message
 from pathlib import Path
 
@@ -84,6 +85,8 @@ def test_routes_cache_and_redirect(note: Notes) -> None:
 
 # ------------------------------------------------------------------------------------------------ isolation
 
+PUBLIC, LINK_LOCAL = "198.51.100.2", "169.254.77.2"
+
 
 def reaches(found: BranchEnvironment, address: str, port: int) -> bool:
     return Containers(found).try_command("app", ["timeout", "2", "bash", "-c", f"echo >/dev/tcp/{address}/{port}"])
@@ -102,7 +105,32 @@ def test_application_reaches_only_its_own_services(
     assert reaches(main, main.address(2), DATABASE.port)
     assert not reaches(feature, main.address(2), DATABASE.port)
     assert not reaches(feature, main.address(1), NGINX_PORT.default)
-    assert not reaches(feature, "169.254.169.254", 80)
+
+
+@pytest.fixture
+def outside_host() -> Iterator[None]:
+    """A mock of a host behind this machine, in a network namespace. It listens on PUBLIC and LINK_LOCAL."""
+    setup = f"""set -e
+    ip link add trivet-outside type veth peer name eth0 netns "$1"
+    ip address add 198.51.100.1/30 dev trivet-outside
+    ip link set trivet-outside up
+    ip route add {LINK_LOCAL} via {PUBLIC}
+    nsenter --net --target "$1" sh -ec '
+      ip address add {PUBLIC}/30 dev eth0; ip address add {LINK_LOCAL}/32 dev eth0
+      ip link set eth0 up; ip route add default via 198.51.100.1'
+    """
+    listen = "import socket, sys; server = socket.create_server(('', 80)); print(flush=True); sys.stdin.read()"
+    command = ["unshare", "--net", sys.executable, "-c", listen]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as server:
+        assert server.stdout is not None and server.stdout.readline()
+        subprocess.run(["sh", "-c", setup, "sh", str(server.pid)], check=True)
+        yield
+
+
+def test_application_cannot_reach_the_range_of_cloud_metadata(feature: BranchEnvironment, outside_host: None) -> None:
+    socket.create_connection((LINK_LOCAL, 80), timeout=3).close()
+    assert reaches(feature, PUBLIC, 80)
+    assert not reaches(feature, LINK_LOCAL, 80)
 
 
 def test_containers_are_unprivileged_and_have_separate_id_maps(

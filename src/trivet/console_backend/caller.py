@@ -65,7 +65,7 @@ class Caller:
         """Raise :class:`Refused` unless the caller has at least this role."""
         if not self.has_role(role, project, branch):
             who = f"the token {self.token}" if self.token else self.person
-            message = f"{who} has the {self.role(project, branch)} role on {branch}, but this requires {role}"
+            message = f"{who} has the role {self.role(project, branch)} on {branch}, but this requires {role}"
             raise Refused(HTTPStatus.FORBIDDEN, message, "ask an admin of the project")
 
     def require_browser(self) -> None:

@@ -11,7 +11,7 @@ from typing import Any
 from trivet.changes.run.tracked_run import track_run
 from trivet.errors import InputError, LeaseHeld, RemoteError
 from trivet.machines.remote import Nodes, RemoteResult
-from trivet.model import Environment, Node
+from trivet.model import Environment, Node, labels
 from trivet.node.agent.journal import OPEN_STATES, is_change
 
 LIST_TIMEOUT_SECONDS = 120.0
@@ -165,7 +165,7 @@ def check_removable(environment: Environment, stale: StaleFlags, *, force: bool)
         )
     blocking = [journal for journal in stale.interrupted if stale.selection.owner in (None, journal["owner"])]
     if blocking and not force:
-        journals = ", ".join(f"{item['id']} of {item['owner']} ({item['state']})" for item in blocking)
+        journals = ", ".join(f"{item['id']} of {item['owner']} ({labels.label(item['state'])})" for item in blocking)
         raise InputError(
             f"{environment.label}: an interrupted change needs its flags to resume or roll back: {journals}; "
             "nothing was removed; resume, abort or roll it back (for a scale-out or scale-in, repeat its command), "

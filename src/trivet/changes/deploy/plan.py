@@ -9,6 +9,7 @@ from enum import StrEnum
 from typing import Any
 
 from trivet.changes.rollout.plan import Refusal
+from trivet.model import labels
 from trivet.node.agent.journal import OPEN_STATES
 from trivet.node.specs.application import STEPS
 
@@ -241,7 +242,8 @@ def unfinished_change_refusals(label: str, journals: Iterable[Mapping[str, Any]]
     """Return a refusal for each unfinished change among the journal summaries."""
     return tuple(
         Refusal(
-            f"the {item['change'].get('summary', 'change')} by {item['owner']} is unfinished ({item['state']})",
+            f"the {item['change'].get('summary', 'change')} by {item['owner']} is unfinished "
+            f"({labels.label(item['state'])})",
             item["change"].get("command") or f"trivet rollout status {label}",
         )
         for item in journals

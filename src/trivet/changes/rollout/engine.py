@@ -119,7 +119,7 @@ class Planner:
             refusals.append(
                 Refusal(
                     f"the {first['change'].get('summary', 'change')} by {first['owner']} "
-                    f"is unfinished ({first['state']})",
+                    f"is unfinished ({labels.label(first['state'])})",
                     f"trivet rollout status {label}; then resume or abort, or roll a resize back",
                 )
             )

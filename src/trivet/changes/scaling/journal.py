@@ -18,7 +18,7 @@ from trivet.changes.run.journal import Journal, list_changes
 from trivet.changes.scaling.plan import SCALE_IN, SCALE_OUT, STEP_DESCRIPTIONS, InStep, ScalePlan, machine_of
 from trivet.changes.scaling.record import Progress, WebHost
 from trivet.machines.remote import Nodes, observe
-from trivet.model import Environment
+from trivet.model import Environment, labels
 from trivet.node.agent.journal import OPEN_STATES
 
 
@@ -55,7 +55,8 @@ def rollout_refusals(environment: Environment, journals: Iterable[Mapping[str, A
     """Return a refusal for each unfinished rollout, since it may have left a node out of service."""
     return tuple(
         Refusal(
-            f"the {item['change'].get('summary', 'change')} by {item['owner']} is unfinished ({item['state']}), "
+            f"the {item['change'].get('summary', 'change')} by {item['owner']} is unfinished "
+            f"({labels.label(item['state'])}), "
             "so web nodes cannot be added or removed",
             f"trivet rollout status {environment.label}",
         )
