@@ -25,7 +25,7 @@ def _without_containers(monkeypatch: pytest.MonkeyPatch) -> None:
         return {"format": 1, **names, "tree": "t", "commit": None, "created": "", "archive": archive}
 
     # The package exports a function with the same name as the module.
-    monkeypatch.setattr(sys.modules[build_release.__module__], "_built", built)
+    monkeypatch.setattr(sys.modules[build_release.__module__], "_build_in_container", built)
 
 
 @pytest.mark.usefixtures("_without_containers")

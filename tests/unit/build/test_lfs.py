@@ -32,11 +32,11 @@ def tree(tmp_path: Path) -> Path:
 def work_in(app: Path, log_lines: list[str]) -> Any:
     """Return a fake build that uses a local directory as its container."""
 
-    def ask_script(script: str, given: str) -> subprocess.CompletedProcess[str]:
+    def run_script(script: str, given: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(["sh", "-c", script], input=given, cwd=app, capture_output=True, text=True, check=False)
 
     return SimpleNamespace(
-        builder=SimpleNamespace(ask_script=ask_script), log=SimpleNamespace(warning=log_lines.append)
+        builder=SimpleNamespace(run_script=run_script), log=SimpleNamespace(warning=log_lines.append)
     )
 
 
