@@ -8,8 +8,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
 
-from trivet.changes.rollout.plan import Refusal
-from trivet.model import labels
+from trivet.changes.rollout.plan import Refusal, describe_unfinished
 from trivet.node.agent.journal import OPEN_STATES
 from trivet.node.specs.application import STEPS
 
@@ -241,11 +240,7 @@ def orphaned_data_refusals(label: str, active: DataLocations, new: DataLocations
 def unfinished_change_refusals(label: str, journals: Iterable[Mapping[str, Any]]) -> tuple[Refusal, ...]:
     """Return a refusal for each unfinished change among the journal summaries."""
     return tuple(
-        Refusal(
-            f"the {item['change'].get('summary', 'change')} by {item['owner']} is unfinished "
-            f"({labels.label(item['state'])})",
-            item["change"].get("command") or f"trivet rollout status {label}",
-        )
+        Refusal(describe_unfinished(item), item["change"].get("command") or f"trivet rollout status {label}")
         for item in journals
         if item["state"] in OPEN_STATES
     )

@@ -23,6 +23,7 @@ from trivet.changes.rollout.plan import (
     PlannedNode,
     Refusal,
     balancer_step_descriptions,
+    describe_unfinished,
     expected_seconds,
     order_nodes,
 )
@@ -115,11 +116,9 @@ class Planner:
         # Unfinished scaling does not block a rollout by itself: replacing a node must remain possible.
         unfinished = [item for item in history if item["state"] in OPEN_STATES and is_rolling(item["change"])]
         if unfinished:
-            first = unfinished[0]
             refusals.append(
                 Refusal(
-                    f"the {first['change'].get('summary', 'change')} by {first['owner']} "
-                    f"is unfinished ({labels.label(first['state'])})",
+                    describe_unfinished(unfinished[0]),
                     f"trivet rollout status {label}; then resume or abort, or roll a resize back",
                 )
             )

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from trivet.changes.rollout.change import STEP_DESCRIPTIONS, Change, Step
-from trivet.model import Balancer
+from trivet.model import Balancer, labels
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,6 +61,12 @@ class Refusal:
 
     reason: str
     next_command: str | None = None
+
+
+def describe_unfinished(journal: Mapping[str, Any]) -> str:
+    """Describe an unfinished change, given its journal summary, as the reason for a refusal."""
+    summary = journal["change"].get("summary", "change")
+    return f"the {summary} by {journal['owner']} is unfinished ({labels.label(journal['state'])})"
 
 
 class HasRefusals(Protocol):

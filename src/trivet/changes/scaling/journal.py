@@ -12,13 +12,13 @@ from typing import Any
 
 from trivet.changes.rollout.change import is_rolling
 from trivet.changes.rollout.cluster_state import build_cluster_state
-from trivet.changes.rollout.plan import Refusal
+from trivet.changes.rollout.plan import Refusal, describe_unfinished
 from trivet.changes.run.copies import JournalCopies
 from trivet.changes.run.journal import Journal, list_changes
 from trivet.changes.scaling.plan import SCALE_IN, SCALE_OUT, STEP_DESCRIPTIONS, InStep, ScalePlan, machine_of
 from trivet.changes.scaling.record import Progress, WebHost
 from trivet.machines.remote import Nodes, observe
-from trivet.model import Environment, labels
+from trivet.model import Environment
 from trivet.node.agent.journal import OPEN_STATES
 
 
@@ -55,9 +55,7 @@ def rollout_refusals(environment: Environment, journals: Iterable[Mapping[str, A
     """Return a refusal for each unfinished rollout, since it may have left a node out of service."""
     return tuple(
         Refusal(
-            f"the {item['change'].get('summary', 'change')} by {item['owner']} is unfinished "
-            f"({labels.label(item['state'])}), "
-            "so web nodes cannot be added or removed",
+            f"{describe_unfinished(item)}, so web nodes cannot be added or removed",
             f"trivet rollout status {environment.label}",
         )
         for item in journals
