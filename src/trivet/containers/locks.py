@@ -64,7 +64,7 @@ def fifo_lock(file: Path, on_wait: Callable[[], object]) -> Iterator[None]:
     """
     ticket, descriptor = _take_ticket(file)
     try:
-        while any(_is_held(other) for other in _list_tickets(file) if other < ticket):
+        while any(is_locked(other) for other in _list_tickets(file) if other < ticket):
             on_wait()
             time.sleep(POLL_SECONDS)
         yield
@@ -86,7 +86,7 @@ def _take_ticket(file: Path) -> tuple[Path, int]:
         fcntl.flock(directory, fcntl.LOCK_EX)
         last = 0
         for existing in _list_tickets(file):
-            if _is_held(existing):
+            if is_locked(existing):
                 last = int(existing.suffix[1:])
             else:
                 existing.unlink(missing_ok=True)
@@ -100,10 +100,10 @@ def _take_ticket(file: Path) -> tuple[Path, int]:
         os.close(directory)
 
 
-def _is_held(ticket: Path) -> bool:
-    """Return whether a ticket is still locked; a killed process leaves an unlocked file."""
+def is_locked(file: Path) -> bool:
+    """Return whether a process holds a file's exclusive lock; a killed process leaves an unlocked file."""
     with suppress(FileNotFoundError):
-        descriptor = os.open(ticket, os.O_RDONLY | os.O_CLOEXEC)
+        descriptor = os.open(file, os.O_RDONLY | os.O_CLOEXEC)
         try:
             fcntl.flock(descriptor, fcntl.LOCK_SH | fcntl.LOCK_NB)
         except BlockingIOError:

@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import fcntl
 import json
-import os
 import re
 import secrets
 import time
@@ -14,6 +13,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
+from trivet.containers.locks import is_locked
 from trivet.errors import InputError
 from trivet.node.common.atomic import replace_file
 from trivet.node.health import formats
@@ -137,7 +137,8 @@ def activities(directory: Path, environment: str = "") -> list[Record]:
 
 def _read_current(path: Path) -> Record:
     record = _read(path)
-    if record.state == RUNNING and not _is_locked(path.with_suffix(".log")):
+    # A live process holds the lock on its log.
+    if record.state == RUNNING and not is_locked(path.with_suffix(".log")):
         # Read it again: it may have finished normally since the first read.
         record = _read(path)
         if record.state == RUNNING:
@@ -154,21 +155,6 @@ def _read(path: Path) -> Record:
         started_at = path.stat().st_mtime if path.exists() else 0.0
         outcome = f"{path} cannot be read: {error}"
         return Record(path.stem, "", "", "", "", "", "", "", FAILED, started_at, verdict=outcome)
-
-
-def _is_locked(log: Path) -> bool:
-    """Return whether the activity's process is alive, which is when it holds the lock on its log."""
-    try:
-        descriptor = os.open(log, os.O_RDONLY | os.O_CLOEXEC)
-    except FileNotFoundError:
-        return False
-    try:
-        fcntl.flock(descriptor, fcntl.LOCK_SH | fcntl.LOCK_NB)
-    except BlockingIOError:
-        return True
-    finally:
-        os.close(descriptor)
-    return False
 
 
 def read_log(directory: Path, name: str) -> str:

@@ -16,6 +16,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning, run
 from trivet.node.services.rabbitmq import queries
 from trivet.node.services.rabbitmq.broker import Broker, BrokerError, atom
@@ -322,3 +323,7 @@ case rabbit_mnesia:cluster_nodes(running) of
 end,
 #{revived => Drained}
 """
+
+
+def local_member(config: NodeConfig) -> Member:
+    return Member(config.name, [member.name for member in config.members if member.name != config.name])

@@ -14,7 +14,7 @@ from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.rabbitmq.broker import BrokerError
-from trivet.node.services.rabbitmq.cluster import Member, Report, why_cannot_form
+from trivet.node.services.rabbitmq.cluster import Report, local_member, why_cannot_form
 from trivet.node.services.rabbitmq.collect import collect
 from trivet.node.services.rabbitmq.definitions import Definitions, set_limits
 
@@ -60,10 +60,6 @@ def _wrap_command(run: Any) -> Any:
         return result
 
     return wrapper
-
-
-def local_member(config: NodeConfig) -> Member:
-    return Member(config.name, [member.name for member in config.members if member.name != config.name])
 
 
 def run_state(_args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:

@@ -13,7 +13,7 @@ from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import NoAnswer
 from trivet.node.health.facts import NodeFacts
 from trivet.node.services.rabbitmq.broker import BrokerError
-from trivet.node.services.rabbitmq.cluster import UNIT, Member, broker_name
+from trivet.node.services.rabbitmq.cluster import UNIT, broker_name, local_member
 from trivet.node.services.rabbitmq.facts import RabbitmqFacts
 
 JOIN = "join brokers"
@@ -73,13 +73,9 @@ def _member_symptoms(broker: RabbitmqFacts) -> Iterator[Symptom]:
         )  # fmt: skip
 
 
-def _member(config: NodeConfig) -> Member:
-    return Member(config.name, [member.name for member in config.members if member.name != config.name])
-
-
 def _join(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
     try:
-        outcome = _member(config).start()
+        outcome = local_member(config).start()
     except (NoAnswer, BrokerError) as error:
         raise AgentError(str(error)) from error
     if outcome != "joined":
@@ -89,7 +85,7 @@ def _join(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any
 
 def _grow(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
     try:
-        grown = _member(config).grow()
+        grown = local_member(config).grow()
     except (NoAnswer, BrokerError) as error:
         raise AgentError(str(error)) from error
     return f"added a local replica to {len(grown)} queues"
@@ -97,7 +93,7 @@ def _grow(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any
 
 def _leave_maintenance(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
     try:
-        _member(config).leave_maintenance()
+        local_member(config).leave_maintenance()
     except (NoAnswer, BrokerError) as error:
         raise AgentError(str(error)) from error
     return "the broker accepts clients again"
