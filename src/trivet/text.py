@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Split program output into lines, and make it safe to print on a terminal."""
+"""Format lists and times, split program output into lines, and make it safe to print on a terminal."""
 
 from __future__ import annotations
 
 import codecs
 import io
 import re
-from collections.abc import Iterator
+import time
+from collections.abc import Iterator, Sequence
 from typing import IO
 
 MAX_LINE_LENGTH = 65536
@@ -16,6 +17,17 @@ _CONTROL_CHARACTERS = re.compile(
     r"(?P<dropped>(?:\x1b\[|\x9b)[0-?]*[ -/]*[@-~]|\r+(?=\n|\Z))|[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff]"
 )
 """Matches ECMA-48 control sequences and trailing carriage returns (``dropped``), or any other control character."""
+
+
+def abbreviate(items: Sequence[str], separator: str = ", ", *, limit: int = 5, conjunction: str = " and") -> str:
+    """Join the first ``limit`` items, and count the rest: ``a, b and 3 more``."""
+    more = len(items) - limit
+    return separator.join(items[:limit]) + (f"{conjunction} {more} more" if more > 0 else "")
+
+
+def format_time(timestamp: float) -> str:
+    """Format epoch seconds as a UTC date and time, to the minute."""
+    return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(timestamp))
 
 
 def escape_controls(text: str) -> str:

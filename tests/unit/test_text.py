@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from trivet.text import MAX_LINE_LENGTH, escape_controls, read_lines
+from trivet.text import MAX_LINE_LENGTH, abbreviate, escape_controls, read_lines
 
 QUICK = settings(derandomize=True, max_examples=200, deadline=None)
 CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
@@ -61,3 +61,9 @@ def test_splits_an_overlong_line(end: str) -> None:
     found = list(read_lines(io.BytesIO((long + end).encode())))
     assert max(map(len, found)) == MAX_LINE_LENGTH
     assert "".join(found) == long + end.strip()
+
+
+def test_abbreviate_counts_the_items_beyond_the_limit() -> None:
+    assert abbreviate(["a", "b"], limit=2) == "a, b"
+    assert abbreviate(list("abcdefg")) == "a, b, c, d, e and 2 more"
+    assert abbreviate(list("abc"), "; ", limit=2, conjunction="; and") == "a; b; and 1 more"

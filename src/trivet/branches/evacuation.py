@@ -14,6 +14,7 @@ from trivet.branches.lifecycle import Integration
 from trivet.branches.state import ACTIVE, BranchEnvironment
 from trivet.errors import ChangeHalted, InputError
 from trivet.model.grid import choose_machine
+from trivet.text import format_time
 
 
 class Evacuation(Integration):
@@ -112,7 +113,7 @@ class Evacuation(Integration):
         containers = Containers(moved := _assigned_to(environment, environment.replica))
         containers.ensure_project(outbound=self.settings.outbound)
         newest = containers.replicas()[-1]
-        when = time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(int(newest.removeprefix(REPLICA_PREFIX))))
+        when = format_time(int(newest.removeprefix(REPLICA_PREFIX)))
         log(
             f"starting {environment.branch} on {self._display_name(moved.member)} with data from {when}; "
             "later changes are lost"

@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import time
 from typing import Annotated
 
 import typer
@@ -13,7 +12,7 @@ from trivet.api import Grid
 from trivet.cli.arguments import Json
 from trivet.cli.output import output_for
 from trivet.model.labels import label
-from trivet.text import escape_controls
+from trivet.text import escape_controls, format_time
 
 app = typer.Typer(no_args_is_help=True, help="Show activities, runs and events of an environment.")
 
@@ -38,7 +37,7 @@ def list_activities(
         return
     table = Table("activity", "type", "environment", "commit", "user", "started", "state")
     for item in activities:
-        started = time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(item["began"]))
+        started = format_time(item["began"])
         table.add_row(
             item["id"], item["kind"], item["environment"], item["new"][:7], item["by"], started, label(item["state"])
         )

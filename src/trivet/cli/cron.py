@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import time
 from typing import Annotated
 
 import typer
@@ -12,6 +11,7 @@ from rich.table import Table
 from trivet.api import Environment
 from trivet.cli.arguments import DefaultEnvOrBranch, EnvOrBranch, Json
 from trivet.cli.output import output_for
+from trivet.text import format_time
 from trivet.user_input import parse_duration
 
 FAILED = 1
@@ -41,7 +41,7 @@ def list_crons(env: DefaultEnvOrBranch, json: Json = False) -> None:
 
 
 def _format_time(at: float | None) -> str:
-    return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(at)) if at else "in more than a week"
+    return format_time(at) if at else "in more than a week"
 
 
 @app.command("run")

@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import sys
-import time
 from enum import StrEnum
 from typing import Annotated, Any
 
@@ -19,6 +18,7 @@ from trivet.cli.output import Output, output_for
 from trivet.cli.progress import log_listener
 from trivet.errors import InputError
 from trivet.model.labels import label
+from trivet.text import format_time
 
 app = typer.Typer(
     no_args_is_help=True,
@@ -101,7 +101,7 @@ def list_environments(project: ProjectName = "", json: Json = False) -> None:
     for item in environments:
         state = "lost" if item["lost"] else "paused" if item["asleep"] else label(item["state"])
         cells = (item["project"], item["branch"], state, item["parent"] or "", item["release"])
-        table.add_row(*cells, _format_time(item["created"]), item["host"], *[item["machine"]] * has_machines)
+        table.add_row(*cells, format_time(item["created"]), item["host"], *[item["machine"]] * has_machines)
     output.print(table)
     for warning in listing["warnings"]:
         output.print(f"W: {warning}")
@@ -126,7 +126,7 @@ def info(name: BranchName, project: ProjectName = "", json: Json = False) -> Non
     if details["login"]:
         output.print(f"  log in as {details['login']}")
     if details["machine"]:
-        replicated = f"; last replicated: {_format_time(details['replicated'])}" if details["replicated"] else ""
+        replicated = f"; last replicated: {format_time(details['replicated'])}" if details["replicated"] else ""
         output.print(f"  runs on {details['machine']}{', which is unreachable' if details['lost'] else ''}{replicated}")
     for container, state in details["containers"].items():
         output.print(f"  {container}: {state}")
@@ -342,10 +342,6 @@ def delete(name: BranchName, project: ProjectName = "", yes: Yes = False) -> Non
     selected.snapshots()  # Fails before the prompt if there is no such branch.
     _confirm(f"Delete the environment {name} and all its data?", yes)
     selected.delete()
-
-
-def _format_time(seconds: float) -> str:
-    return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(seconds))
 
 
 def _open_branch(name: str, project: str) -> Branch:

@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import sys
-import time
 from typing import Annotated
 
 import typer
@@ -16,6 +15,7 @@ from trivet.cli.arguments import Json, Yes
 from trivet.cli.grid_proxy import forward_to_grid
 from trivet.cli.output import output_for
 from trivet.cli.progress import log_listener
+from trivet.text import format_time
 
 FAILED = 1
 
@@ -105,11 +105,7 @@ def certificate(
     if json:
         output.data(status)
     else:
-        validity = (
-            time.strftime("valid until %Y-%m-%d %H:%M UTC", time.gmtime(status["ends"]))
-            if status["ends"]
-            else "none yet"
-        )
+        validity = f"valid until {format_time(status['ends'])}" if status["ends"] else "none yet"
         output.print(f"{', '.join(status['names'])}: {validity}")
         if status["failure"]:
             output.print(f"not renewed: {status['failure']}")

@@ -99,3 +99,7 @@ class Output:
 
 def output_for(json: bool) -> Output:
     return Output(json)
+
+
+def format_journal_time(at: float | None) -> str:
+    return time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(at)) if at else "unknown"

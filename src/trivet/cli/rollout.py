@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import time
 from typing import Annotated, Any
 
 import typer
@@ -13,7 +12,7 @@ from trivet.api import Environment
 from trivet.api.types import Rotations
 from trivet.cli.arguments import DefaultEnv, Json, Yes
 from trivet.cli.change import run_rollout, stop_on_signals
-from trivet.cli.output import Output, output_for
+from trivet.cli.output import Output, format_journal_time, output_for
 from trivet.cli.probe import ProbeOptions, ProbeRate, ProbeWorkload
 from trivet.errors import InputError, LeaseHeld
 from trivet.model.labels import label
@@ -61,7 +60,7 @@ def history(env: DefaultEnv, json: Json = False) -> None:
     for item in rollouts:
         seconds = f"{item['last'] - item['began']:.0f}" if item["began"] else ""
         table.add_row(
-            _format_time(item["began"]),
+            format_journal_time(item["began"]),
             item["change"].get("summary", "?"),
             label(item["state"]),
             seconds,
@@ -179,9 +178,8 @@ def _confirm(output: Output, yes: bool, question: str) -> None:
 
 def _show_status(output: Output, env: str, rollout: dict[str, Any]) -> None:
     output.print(f"{rollout['change'].get('summary', '?')}: {label(rollout['state'])}")
-    output.print(
-        f"  journal {rollout['id']}, started {_format_time(rollout['began'])} UTC, last run by {rollout['owner']}"
-    )
+    started = format_journal_time(rollout["began"])
+    output.print(f"  journal {rollout['id']}, started {started} UTC, last run by {rollout['owner']}")
     output.print(f"  finished: {', '.join(rollout['finished']) or 'no node'}")
     if rollout["current"]:
         output.print(f"  current:  {rollout['current']}, step {label(rollout['step'])}")
@@ -198,7 +196,3 @@ def _show_status(output: Output, env: str, rollout: dict[str, Any]) -> None:
         # Scaling is resumed with its own command.
         resume_command = rollout["change"].get("command")
         output.print(f"  next:     {resume_command or f'trivet rollout resume {env}   (or rollback, or abort)'}")
-
-
-def _format_time(at: float | None) -> str:
-    return time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(at)) if at else "unknown"

@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import json as json_module
-import time
 from typing import Annotated
 
 import typer
@@ -15,7 +14,7 @@ from trivet.api import Environment
 from trivet.api._cli import SHOWN_RUNS
 from trivet.api.types import RunDetails, RunSummary
 from trivet.cli.arguments import Env, Json
-from trivet.cli.output import Output, output_for
+from trivet.cli.output import Output, format_journal_time, output_for
 from trivet.model.labels import label
 
 
@@ -55,7 +54,7 @@ def _runs_table(summaries: tuple[RunSummary, ...]) -> Table:
     table.add_column("id", no_wrap=True, min_width=max(len(item.id) for item in summaries))
     for item in summaries:
         seconds = "" if item.seconds is None else f"{item.seconds:.0f}"
-        cells = (_format_time(item.began), item.what, label(item.state), seconds, item.owner, item.id)
+        cells = (format_journal_time(item.began), item.what, label(item.state), seconds, item.owner, item.id)
         table.add_row(*map(Text, cells))
     return table
 
@@ -66,7 +65,7 @@ def _show_run(output: Output, run: RunDetails) -> None:
         return
     item = run.summary
     output.print(Text(f"{item.what}: {label(item.state)}"))
-    output.print(Text(f"  started {_format_time(item.began)} UTC, run by {item.owner}"))
+    output.print(Text(f"  started {format_journal_time(item.began)} UTC, run by {item.owner}"))
     if item.seconds is not None:
         output.print(f"  took {item.seconds:.0f} s")
     if item.error:
@@ -75,14 +74,10 @@ def _show_run(output: Output, run: RunDetails) -> None:
         output.print(Text(f"  result: {json_module.dumps(item.result)}"))
     for line in run.lines:
         if line["kind"] in ("begin", "end", "failed", "resumed", "halted"):
-            output.print(Text(f"  {_format_time(line['at'])}  {_format_step(line)}"))
+            output.print(Text(f"  {format_journal_time(line['at'])}  {_format_step(line)}"))
 
 
 def _format_step(line: dict[str, object]) -> str:
     step = label(str(line.get("step") or ""))
     parts = [str(part) for part in (line["kind"], line.get("node"), step, line.get("error")) if part]
     return " ".join([*parts, *([f"in {line['seconds']} s"] if line["kind"] == "end" else [])])
-
-
-def _format_time(at: float | None) -> str:
-    return time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(at)) if at else "unknown"

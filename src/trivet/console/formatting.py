@@ -9,6 +9,7 @@ from urllib.parse import quote
 
 from trivet.console_backend.wire import Data
 from trivet.model.deprecated_commands import current_spelling
+from trivet.text import format_time
 
 _TONES = {
     **dict.fromkeys(("healthy", "done", "active", "proven"), "good"),
@@ -79,12 +80,7 @@ def ago(timestamp: float) -> str:
 
 
 def utc(timestamp: float) -> str:
-    return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(timestamp))
-
-
-def capital(text: str) -> str:
-    """Capitalize the first letter, and leave the rest unchanged."""
-    return text[:1].upper() + text[1:]
+    return format_time(timestamp)
 
 
 def segment(text: str) -> str:

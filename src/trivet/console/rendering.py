@@ -17,7 +17,7 @@ from starlette.exceptions import HTTPException
 from starlette.requests import Request
 from starlette.responses import HTMLResponse, Response
 
-from trivet.changes.report.formatting import duration
+from trivet.changes.report.formatting import capital, duration
 from trivet.changes.report.page import styles
 from trivet.console import formatting
 from trivet.console.request import call_backend, on_grid
@@ -66,7 +66,7 @@ def templates() -> Environment:
         auto_reload=False,
     )
     state_filters = (formatting.tone, formatting.sentence, formatting.problems, formatting.proof, formatting.tree)
-    text_filters = (formatting.ago, formatting.utc, formatting.capital, formatting.segment, duration)
+    text_filters = (formatting.ago, formatting.utc, capital, formatting.segment, duration)
     environment.filters.update({function.__name__: function for function in (*state_filters, *text_filters)})
     metric_filters = (figures.amount, figures.period, figures.route_cells, figures.describe_statement, plot.plot)
     environment.filters.update({function.__name__: function for function in metric_filters})

@@ -29,6 +29,7 @@ from trivet.machines.remote import Nodes
 from trivet.node.health.facts import LeaseMode
 from trivet.paths import ensure_directory, state_directory
 from trivet.signals import interrupt_on_termination
+from trivet.text import abbreviate
 
 SHOWN_TABLES = 20
 
@@ -238,5 +239,4 @@ def load_warnings(plan: Plan) -> Iterator[str]:
 
 def describe_removed(tables: Sequence[str]) -> str:
     """Format the number and the first names of the tables that a load drops."""
-    more = f" and {len(tables) - SHOWN_TABLES} more" if len(tables) > SHOWN_TABLES else ""
-    return f"{len(tables)} tables that are not in the dump: {', '.join(tables[:SHOWN_TABLES])}{more}"
+    return f"{len(tables)} tables that are not in the dump: {abbreviate(tables, limit=SHOWN_TABLES)}"

@@ -3,14 +3,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
 from trivet.changes.deploy.plan import DEPLOY, DeployStep
 from trivet.node.services.proxy.hold import REQUEST_SECONDS
+from trivet.text import abbreviate
 
-MAX_ITEMS_SHOWN = 5
-"""Maximum number of modules or changes listed in a message."""
 HELD_STEPS = (DeployStep.HOOK, DeployStep.TAKE, DeployStep.WARM, DeployStep.RECORD, DeployStep.SWITCH)
 
 
@@ -41,12 +40,6 @@ def decision_from_forecast(forecast: Mapping[str, Any], *, static: bool) -> Deci
     else:
         reason = "setup:upgrade is skipped because the database is up to date"
     return Decision(bool(forecast["reasons"]), reason, static, bool(forecast["additions"]), forecast["seconds"])
-
-
-def abbreviate(items: Sequence[str], separator: str = ", ") -> str:
-    return separator.join(items[:MAX_ITEMS_SHOWN]) + (
-        f" and {len(items) - MAX_ITEMS_SHOWN} more" if len(items) > MAX_ITEMS_SHOWN else ""
-    )
 
 
 def describe_expected_hold(journals: Iterable[Mapping[str, Any]], hold: str, table_seconds: float) -> str:

@@ -13,12 +13,13 @@ from pathlib import Path
 from typing import Any
 
 from trivet.changes.deploy.database import Account, accounts_script
-from trivet.changes.deploy.hold_decision import Decision, abbreviate, decision_from_forecast
+from trivet.changes.deploy.hold_decision import Decision, decision_from_forecast
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.machines.remote import Nodes, Observation, observe
 from trivet.model import Environment, Node
 from trivet.node.health.findings import State
 from trivet.node.services.application.instance import Instance
+from trivet.text import abbreviate
 
 UPLOAD_SECONDS = 1800.0
 UNPACK_SECONDS = 900.0

@@ -20,12 +20,12 @@ from trivet.errors import LeaseHeld, RemoteError, TrivetError
 from trivet.machines.app_access.application import ApplicationClient
 from trivet.node.common.sql import literal
 from trivet.signals import defer_signals
+from trivet.text import abbreviate
 
 DUMP_SESSION = b"SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO', time_zone = '+00:00', foreign_key_checks = 0;\n"
 """The settings from mysqldump's header. NO_AUTO_VALUE_ON_ZERO preserves id 0 of Magento's admin store."""
 SCRIPT_SESSION = b"SET sql_mode = CONCAT(@@sql_mode, ',NO_AUTO_VALUE_ON_ZERO'), autocommit = %d;\n"
 UNCHANGED = "the database is unchanged; fix the cause, and load it again"
-SHOWN_PROBLEMS = 5
 
 
 @dataclass(frozen=True)
@@ -141,5 +141,5 @@ class TableLoad:
 
 def _require_none(plan: Plan, problems: list[str]) -> None:
     if problems:
-        more = f"; and {len(problems) - SHOWN_PROBLEMS} more" if len(problems) > SHOWN_PROBLEMS else ""
-        raise RemoteError(f"{plan.name} failed verification: {'; '.join(problems[:SHOWN_PROBLEMS])}{more}", UNCHANGED)
+        summary = abbreviate(problems, "; ", conjunction="; and")
+        raise RemoteError(f"{plan.name} failed verification: {summary}", UNCHANGED)

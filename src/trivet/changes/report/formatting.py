@@ -106,7 +106,7 @@ def headline(change: Change, measured: Measurement | None) -> Headline:
                 BAD,
             )
         return Headline(text, tone)
-    text = f"{_unfinished_text(change)} {_capitalize(_availability(measured))}."
+    text = f"{_unfinished_text(change)} {capital(_availability(measured))}."
     return Headline(text, BAD if change.outcome is Outcome.HALTED else _worse(WARNING, _tone(measured)))
 
 
@@ -145,8 +145,8 @@ def _done_headline(change: Change, measured: Measurement | None) -> tuple[str, s
     runs = f" and {_in_words(change.runs)} runs" if change.runs > 1 else ""
     happened = f"{describe_change(change, len(change.node_names))} in {duration(change.seconds)}{runs}"
     if measured is None:
-        return f"{_capitalize(happened)}; availability was not measured.", WARNING
-    return f"{_capitalize(_availability(measured))}{'' if measured.whole else ','} while {happened}.", _tone(measured)
+        return f"{capital(happened)}; availability was not measured.", WARNING
+    return f"{capital(_availability(measured))}{'' if measured.whole else ','} while {happened}.", _tone(measured)
 
 
 def _unfinished_text(change: Change) -> str:
@@ -252,5 +252,6 @@ def _in_words(number: int) -> str:
     return _NUMBERS[number] if number < len(_NUMBERS) else str(number)
 
 
-def _capitalize(text: str) -> str:
+def capital(text: str) -> str:
+    """Capitalize the first letter, and leave the rest unchanged."""
     return text[:1].upper() + text[1:]

@@ -17,6 +17,7 @@ from trivet.errors import ChangeHalted, RemoteError
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
 from trivet.node.specs.debian import Release
+from trivet.text import abbreviate
 
 SWITCHOVER_SERVICES = ("database", "redis")
 """Services whose roles move off the node, in order."""
@@ -50,7 +51,6 @@ SWITCHOVER_ATTEMPTS = 3
 """Attempts at a switchover that finds connections in flight. Clients are watched again before each one."""
 IDLE_WAIT_SECONDS = 20.0
 """How long to wait for busy connections to a drained node to become idle."""
-MAX_CLIENTS_SHOWN = 5
 
 LogFunction = Callable[[str], None]
 Result = TypeVar("Result")
@@ -244,8 +244,7 @@ class NodeContext:
 
 def clients_text(descriptions: Sequence[str]) -> str:
     """Join the first few client descriptions for use in a message."""
-    more = f" and {len(descriptions) - MAX_CLIENTS_SHOWN} more" if len(descriptions) > MAX_CLIENTS_SHOWN else ""
-    return "; ".join(descriptions[:MAX_CLIENTS_SHOWN]) + more
+    return abbreviate(descriptions, "; ")
 
 
 @dataclass(frozen=True)

@@ -10,9 +10,9 @@ from __future__ import annotations
 
 from trivet.machines.remote import Nodes
 from trivet.model import Node
+from trivet.text import abbreviate
 
 SYSTEM_SCHEMAS = ("mysql", "sys", "information_schema", "performance_schema")
-MAX_TABLES_SHOWN = 5
 _IS_USER_TABLE = f"t.TABLE_TYPE = 'BASE TABLE' AND t.TABLE_SCHEMA NOT IN ({', '.join(map(repr, SYSTEM_SCHEMAS))})"
 QUERY = (
     "SELECT t.TABLE_SCHEMA, t.TABLE_NAME, t.ENGINE, COUNT(c.CONSTRAINT_NAME)"
@@ -38,10 +38,10 @@ def format_warnings(rows: list[tuple[str, str, str, int]]) -> tuple[str, ...]:
     keyless = [f"{schema}.{table}" for schema, table, engine, keys in rows if engine == "InnoDB" and not keys]
     warnings = []
     if non_innodb:
-        warnings.append(f"Galera does not replicate these non-InnoDB tables: {_abbreviate(non_innodb)}")
+        warnings.append(f"Galera does not replicate these non-InnoDB tables: {abbreviate(non_innodb)}")
     if keyless:
         warnings.append(
-            f"Galera cannot keep these tables consistent because they have no primary key: {_abbreviate(keyless)}"
+            f"Galera cannot keep these tables consistent because they have no primary key: {abbreviate(keyless)}"
         )
     return tuple(warnings)
 
@@ -52,8 +52,3 @@ def _query_tables(nodes: Nodes, node: Node) -> list[tuple[str, str, str, int]] |
         return None
     rows = [line.split("\t") for line in result.output.splitlines()]
     return [(row[0], row[1], row[2], int(row[3])) for row in rows if len(row) == 4]
-
-
-def _abbreviate(names: list[str]) -> str:
-    more = f" and {len(names) - MAX_TABLES_SHOWN} more" if len(names) > MAX_TABLES_SHOWN else ""
-    return ", ".join(names[:MAX_TABLES_SHOWN]) + more

@@ -20,10 +20,10 @@ from trivet.node.health.external import describe_exit
 from trivet.node.specs.files import BRICK
 from trivet.node.specs.host import NODE_FILE
 from trivet.release.runtime.mail import relay_address
+from trivet.text import abbreviate
 
 COLLECT_SCRIPT = Path(__file__).with_name("collect.py")
 COLLECT_TIMEOUT_SECONDS = 120.0
-MAX_LISTED_PROBLEMS = 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,7 +108,5 @@ def raise_on_blocking_problems(examination: Examination, label: str) -> None:
     messages = [
         f"{problem.node}: {problem.reason}" if problem.node else problem.reason for problem in examination.stops
     ]
-    more = f"; and {len(messages) - MAX_LISTED_PROBLEMS} more" if len(messages) > MAX_LISTED_PROBLEMS else ""
-    raise InputError(
-        f"{'; '.join(messages[:MAX_LISTED_PROBLEMS])}{more}; nothing was changed", f"trivet doctor {label}"
-    )
+    summary = abbreviate(messages, "; ", conjunction="; and")
+    raise InputError(f"{summary}; nothing was changed", f"trivet doctor {label}")

@@ -33,8 +33,8 @@ from trivet.release.build.store import ARCHIVE, FORMAT, ID_DIGITS, LOG, SBOM, Re
 from trivet.release.build.tree import Contents, Tree
 from trivet.release.build.variables import build_environment, render_exports, render_ini
 from trivet.release.project.application import Application
+from trivet.text import abbreviate
 
-MAX_LISTED_FILES = 3
 HOOK = f"{RUN_DIRECTORY}/build-hook"
 
 
@@ -178,7 +178,7 @@ def _splice_release(job: _BuildJob, base: Release, changed: Mapping[str, str | N
 
     rules = _archive_rules(job.application, job.settings)
     packed = splice(base.archive, job.folder / ARCHIVE, job.files, changed, rules, verbatim.derived_paths(changed))
-    job.log.step(f"Reusing the build of {base.name} with {_summarize_names(sorted(changed))}")
+    job.log.step(f"Reusing the build of {base.name} with {abbreviate(sorted(changed), limit=3)}")
     manifest = _manifest(job, packed, base.manifest["built_with"])
     sbom_json = sbom.copy_for_release(base.parts.read_text(encoding="utf-8"), manifest["release"], job.contents.id)
     (job.folder / SBOM).write_text(sbom_json, encoding="utf-8")
@@ -247,12 +247,7 @@ def _manifest(job: _BuildJob, packed: ArchiveSummary, built_with: Mapping[str, A
 
 def _warn_uncommitted(contents: Contents, log: Log) -> None:
     if contents.uncommitted:
-        log.warning(f"The build includes uncommitted changes: {_summarize_names(contents.uncommitted)}")
-
-
-def _summarize_names(names: Sequence[str]) -> str:
-    more = len(names) - MAX_LISTED_FILES
-    return ", ".join(names[:MAX_LISTED_FILES]) + (f" and {more} more" if more > 0 else "")
+        log.warning(f"The build includes uncommitted changes: {abbreviate(contents.uncommitted, limit=3)}")
 
 
 def _configure(work: BuildContext) -> dict[str, str]:

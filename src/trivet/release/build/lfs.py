@@ -8,11 +8,11 @@ from pathlib import Path
 
 from trivet.errors import BuildError
 from trivet.release.build.context import BuildContext
+from trivet.text import abbreviate
 
 POINTER_HEADER = b"version https://git-lfs.github.com/spec/v1\n"
 MAX_POINTER_BYTES = 1023
 """Maximum size of a pointer file, according to the Git LFS specification."""
-MAX_LISTED_FILES = 3
 LIST_POINTERS_SCRIPT = f"""
 while IFS= read -r name; do
   first=$(head -c {len(POINTER_HEADER) - 1} -- "./$name" 2>/dev/null | tr -d '\\0')
@@ -38,7 +38,7 @@ def _is_pointer(path: Path) -> bool:
 def warn_about_pointers(work: BuildContext, pointer_files: Sequence[str]) -> None:
     """Warn early about pointers, which fail the build unless the build hook replaces or removes them."""
     if pointer_files:
-        work.log.warning(f"Found Git LFS pointers instead of files: {_summarize_names(pointer_files)}")
+        work.log.warning(f"Found Git LFS pointers instead of files: {abbreviate(pointer_files, limit=3)}")
 
 
 def reject_pointers(work: BuildContext, pointer_files: Sequence[str]) -> None:
@@ -52,13 +52,8 @@ def reject_pointers(work: BuildContext, pointer_files: Sequence[str]) -> None:
     )
     if remaining := [*(name for name in pointer_files if name not in printable), *output.splitlines()]:
         raise BuildError(
-            f"The build contains Git LFS pointers instead of files: {_summarize_names(remaining)}. "
+            f"The build contains Git LFS pointers instead of files: {abbreviate(remaining, limit=3)}. "
             "Commit the files themselves "
             "(git lfs pull; git lfs untrack PATTERN; git add --renormalize .), or fetch or remove them in the build "
             "hook. Aborted build."
         )
-
-
-def _summarize_names(names: Sequence[str]) -> str:
-    more = len(names) - MAX_LISTED_FILES
-    return ", ".join(names[:MAX_LISTED_FILES]) + (f" and {more} more" if more > 0 else "")
