@@ -8,7 +8,7 @@ from typing import Any
 
 from trivet.node.common.symptom import View
 from trivet.node.health.config import NodeConfig
-from trivet.node.health.facts import Drain, Flag, HostFacts, LeaseMode, NodeFacts, Vote, by_name
+from trivet.node.health.facts import Drain, Flag, HostFacts, LeaseMode, NodeFacts, ServiceFacts, Vote, by_name
 from trivet.node.services.application.facts import ApplicationFacts
 from trivet.node.services.database.election import MemberReport
 from trivet.node.services.database.facts import DatabaseFacts
@@ -112,7 +112,7 @@ def change(cluster: Cluster, name: str, service: str, **values: Any) -> Cluster:
     """Return the cluster with the facts of one service on one node replaced."""
     facts = cluster[name]
     if service in facts.services:
-        return {**cluster, name: facts.having(replace(facts.services[service], **values))}
+        return {**cluster, name: with_services(facts, replace(facts.services[service], **values))}
     return {**cluster, name: replace(facts, **{service: replace(getattr(facts, service), **values)})}
 
 
@@ -128,7 +128,7 @@ def database_down(cluster: Cluster, name: str, seqno: int = 9, state: str = "ina
     """Return the cluster with one member's server stopped cleanly."""
     down = DatabaseFacts(unit=state, error="ERROR 2002", down=True, saved_uuid=UUID, saved_seqno=seqno)
     broken = unit(cluster, name, "mariadb", state)
-    broken = {**broken, name: broken[name].having(down)}
+    broken = {**broken, name: with_services(broken[name], down)}
     return _proxies_see(broken, name, "DOWN")
 
 
@@ -172,3 +172,8 @@ def paused(cluster: Cluster, name: str) -> Cluster:
 def drained(cluster: Cluster, name: str, *services: str) -> Cluster:
     drains = {service: Drain(owner="alice", expires=CLOCK + 60) for service in services}
     return change(cluster, name, "host", drains=drains)
+
+
+def with_services(node: NodeFacts, *facts: ServiceFacts) -> NodeFacts:
+    """Return a copy with the facts of some services replaced."""
+    return replace(node, services={**node.services, **by_name(*facts)})

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.build.applications import application
-from trivet.changes.deploy.apm_extensions import missing_keys
+from trivet.changes.deploy.planner import missing_keys
 from trivet.errors import BuildError, InputError
 from trivet.model import Node
 from trivet.release.build import BuildSettings, PackageSource, release_name

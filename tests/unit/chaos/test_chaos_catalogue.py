@@ -14,9 +14,9 @@ from tests.unit.chaos.fake_lab import NODES, FakeClock, FakeInjector
 from trivet.chaos.faults.catalogue import FAULTS
 from trivet.chaos.faults.files import SPLIT_BRAIN_SCRIPT
 from trivet.chaos.scenario import Scenario, Targets, Where
+from trivet.chaos.scenario_run import select_targets
 from trivet.chaos.scenarios import catalogue, select_scenarios
 from trivet.chaos.scenarios.network import rules_between, ruleset
-from trivet.chaos.targets import select_targets
 from trivet.errors import ChaosHalted, InputError
 
 SERVICES = [
@@ -202,9 +202,9 @@ def test_selects_scenarios_by_name_pattern_and_group() -> None:
 
 
 def test_selects_targets_by_role(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("trivet.chaos.targets.writer", lambda _facts: "lab-2")
+    monkeypatch.setattr("trivet.chaos.scenario_run.writer", lambda _facts: "lab-2")
     primaries = {"cache": "lab-2", "session": "lab-3"}
-    monkeypatch.setattr("trivet.chaos.targets.redis_primary", lambda _facts, instance: primaries[instance])
+    monkeypatch.setattr("trivet.chaos.scenario_run.redis_primary", lambda _facts, instance: primaries[instance])
     struck = {where: select_targets(where, NODES, {}).victims for where in Where}
     assert struck == {
         Where.QUIET: ("lab-1",),
@@ -217,7 +217,7 @@ def test_selects_targets_by_role(monkeypatch: pytest.MonkeyPatch) -> None:
         Where.ALL: NODES,
     }
     assert select_targets(Where.WRITER, NODES, {}).others == ("lab-1", "lab-3")
-    monkeypatch.setattr("trivet.chaos.targets.writer", lambda _facts: None)
+    monkeypatch.setattr("trivet.chaos.scenario_run.writer", lambda _facts: None)
     for where in (Where.WRITER, Where.READER):
         with pytest.raises(ChaosHalted, match="cannot determine which node"):
             select_targets(where, NODES, {})

@@ -16,8 +16,8 @@ from hypothesis import strategies as st
 from trivet.node.common.errors import AgentError
 from trivet.node.services.metrics import details
 from trivet.node.services.metrics.errors import Error, parse_errors
+from trivet.node.services.metrics.logs import MAX_CHUNK_BYTES, Tail
 from trivet.node.services.metrics.statements import parse_statements
-from trivet.node.services.metrics.tail import MAX_CHUNK_BYTES, Tail
 from trivet.node.services.metrics.transactions import MAX_ROUTES, Routes, Transaction, parse_datagram
 
 SAID = {"id": "a" * 32, "mark": "b" * 32, "route": "/", "path": "/", "status": 200, "fatal": "", "place": ""}

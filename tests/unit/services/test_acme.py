@@ -5,11 +5,11 @@ from __future__ import annotations
 
 import pytest
 
-from tests.unit.agent_views import CLOCK, healthy, view
+from tests.unit.agent_views import CLOCK, healthy, view, with_services
 from trivet.node.health.cluster import Cluster
 from trivet.node.health.desired_state import DesiredState, ExpectedNode
 from trivet.node.services.acme.facts import AcmeFacts
-from trivet.node.services.acme.record import Record
+from trivet.node.services.acme.renew import Record
 from trivet.node.services.acme.repair import symptoms
 from trivet.node.services.acme.rules import findings
 from trivet.node.services.gateway.certificate import DAY_SECONDS, check_expiry
@@ -27,7 +27,7 @@ def test_certificate_is_due_with_a_third_left_and_used_only_while_valid() -> Non
     [(AcmeFacts(looked=CLOCK), 0), (AcmeFacts(looked=CLOCK, failure="no"), 1), (AcmeFacts(looked=CLOCK - 86400), 1)],
 )
 def test_failed_renewal_alerts_without_blocking_changes(facts: AcmeFacts, count: int) -> None:
-    nodes = {name: node.having(facts) for name, node in healthy().items()}
+    nodes = {name: with_services(node, facts) for name, node in healthy().items()}
     expected = DesiredState("test", tuple(ExpectedNode(name, node.address) for name, node in nodes.items()))
     assert [item.is_note for item in findings(Cluster(expected, nodes))] == [True] * count
     assert [item.remedy for item in symptoms(view(nodes, "n1"))] == [None] * count

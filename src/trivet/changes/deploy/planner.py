@@ -3,10 +3,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from trivet.changes.deploy.apm_extensions import missing_keys
 from trivet.changes.deploy.compose import DeployConfiguration
 from trivet.changes.deploy.disk_space import disk_space_refusals
 from trivet.changes.deploy.plan import (
@@ -27,6 +26,8 @@ from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
 from trivet.node.specs.application import is_instance_private
 from trivet.release.build import Release
+from trivet.release.build.recipe import BY_KEY
+from trivet.release.project.application import Application
 
 
 def active_instance(node_releases: Mapping[str, Mapping[str, Any]]) -> str | None:
@@ -165,3 +166,15 @@ class Planner:
             f"{self._environment.name} has no previous release to roll back to",
             f"trivet release list {self._environment.label}",
         )
+
+
+def missing_keys(nodes: Sequence[Node], applications: Iterable[Application]) -> Iterator[str]:
+    """Yield a warning for each requested extension that lacks its key."""
+    for application in applications:
+        for name in application.extensions:
+            key = BY_KEY.get(name.lower())
+            if key and not any(node.variables.get(key) for node in nodes):
+                yield (
+                    f"{application.file}: runtime.extensions: the application runs without `{name}`;"
+                    f" to enable it, set {key} in the inventory and converge"
+                )

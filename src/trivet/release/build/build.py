@@ -15,7 +15,7 @@ from typing import Any
 from trivet.errors import BuildError, TrivetError
 from trivet.node.specs.php import loaded_extensions
 from trivet.release.build import magento, verbatim
-from trivet.release.build.archive import ArchiveRules, ArchiveSummary, pack, sha256_of
+from trivet.release.build.archive import ArchiveRules, ArchiveSummary, check_size, pack, sha256_of
 from trivet.release.build.builder import RUN_DIRECTORY, builder
 from trivet.release.build.cache import locked_cache
 from trivet.release.build.context import ENVIRONMENT_SCRIPT, BuildContext
@@ -24,7 +24,6 @@ from trivet.release.build.dependencies import install_dependencies, install_pack
 from trivet.release.build.lfs import find_pointers, reject_pointers, warn_about_pointers
 from trivet.release.build.log import Log
 from trivet.release.build.nodejs import install_nodejs
-from trivet.release.build.preflight import check_result
 from trivet.release.build.recipe import BuilderSpec, builder_spec, extensions_of
 from trivet.release.build.secrets import Secrets
 from trivet.release.build.settings import BuildSettings
@@ -36,6 +35,9 @@ from trivet.release.project.application import Application
 from trivet.text import abbreviate
 
 HOOK = f"{RUN_DIRECTORY}/build-hook"
+FIND_LARGE_FILE = "find /app -xdev -type f -size +{bytes}c -printf '%s %P\\n' | head -n 1"
+MEASURE_TOTAL_SIZE = "du --summarize --apparent-size --block-size=1 /app | cut -f 1"
+FIND_FIRST_ENTRY = 'find "/app/$(cat)" -mindepth 1 -maxdepth 1 -print -quit 2>/dev/null'
 
 
 def release_name(tree_id: str, application: Application, settings: BuildSettings) -> str:
@@ -303,3 +305,18 @@ def _tool_versions(debian_packages: str, needs: BuilderSpec) -> dict[str, str]:
     rows = (line.split() for line in debian_packages.splitlines())
     versions = {name: version for name, version, _architecture in rows if name in reported}
     return versions | ({"nodejs": needs.nodejs_archive.version} if needs.nodejs_archive else {})
+
+
+def check_result(work: BuildContext, rules: ArchiveRules) -> None:
+    """Enforce the size limits, and warn about files that a mount will hide."""
+    work.log.step("Executing pre-flight checks...")
+    large = work.builder.run_script(FIND_LARGE_FILE.format(bytes=rules.largest_file_bytes), "", user=0).stdout.strip()
+    if large:
+        size, _, name = large.partition(" ")
+        check_size(f"app/{name}", int(size), 0, rules)
+    total = work.builder.run_script(MEASURE_TOTAL_SIZE, "", user=0).stdout.strip()
+    check_size("app", 0, int(total), rules)
+    for mount in work.application.mounts:
+        if work.builder.run_script(FIND_FIRST_ENTRY, mount.path, user=0).stdout.strip():
+            work.log.warning(f"The mount '/{mount.path}' has a path that overlaps with a non-empty folder.")
+            work.log.warning("Files that the repository or the build hook put there will be hidden at runtime.")

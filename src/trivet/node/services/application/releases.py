@@ -22,7 +22,7 @@ from trivet.node.common.errors import AgentError
 from trivet.node.common.mounts import is_mounted
 from trivet.node.health import formats
 from trivet.node.health.config import NodeConfig
-from trivet.node.services.application.disk_space import available_space
+from trivet.node.health.desired_state import Thresholds
 from trivet.node.services.application.instance import NAME as INSTANCE_NAME
 from trivet.node.services.application.instance import Instance
 from trivet.node.specs.application import HOME, RELEASES, STORE
@@ -38,6 +38,7 @@ LOCK = ".lock"
 ABANDONED_SECONDS = 3600.0
 WORLD_READABLE = 0o755
 """Mode of a release's directories. PHP runs as a user that does not own them."""
+LIMITS = Thresholds()
 
 
 class Store:
@@ -250,4 +251,21 @@ def store_facts(store: Store) -> dict[str, Any]:
         "recorded": recorded.name if recorded else None,
         "archives": archives,
         "room": {"code": available_space(RELEASES.default), "volume": available_space(store.mount)},
+    }
+
+
+def available_space(directory: Path) -> dict[str, Any]:
+    """Return the bytes and inodes that can be written under a directory before its disk counts as too full.
+
+    ``inodes`` is None if the file system has no inode limit. The directory does not need to exist yet.
+    """
+    existing = next(path for path in (directory, *directory.parents) if path.exists())
+    status = os.statvfs(existing)
+    usable = status.f_blocks - status.f_bfree + status.f_bavail
+    blocks = status.f_bavail - usable * LIMITS.disk_free_percent / 100
+    inodes = status.f_favail - status.f_files * LIMITS.inodes_free_percent / 100
+    return {
+        "path": str(directory),
+        "bytes": max(0, int(blocks * status.f_frsize)),
+        "inodes": max(0, int(inodes)) if status.f_files else None,
     }
