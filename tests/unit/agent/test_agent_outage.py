@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 
 from tests.unit import agent_views as views
-from tests.unit.agent_views import NAMES, UUID
+from tests.unit.agent_views import NAMES, UUID, with_services
 from trivet.node.agent.repair import Action, Memory, Policy, decide
 from trivet.node.common.symptom import KILL, START, View
 from trivet.node.health.facts import NodeFacts
@@ -60,7 +60,7 @@ class Member:
             connected=answers,
         )
         host = replace(node.host, units={**node.host.units, "mariadb": self.unit()})
-        return replace(node.having(database), host=host)
+        return replace(with_services(node, database), host=host)
 
     def report(self, name: str) -> MemberReport:
         known = self.server == "down" and self.recovered
@@ -203,7 +203,7 @@ class Outages(RuleBasedStateMachine):
                 replace(server, status="UP" if server.server in primary else "DOWN")
                 for server in facts.of(ProxiesFacts).servers
             )
-            cluster[other] = facts.having(replace(facts.of(ProxiesFacts), servers=servers))
+            cluster[other] = with_services(facts, replace(facts.of(ProxiesFacts), servers=servers))
         reports = {other: self.members[other].report(other) for other in alive}
         peers = {other: facts for other, facts in cluster.items() if other != name}
         return View(views.config(int(name[1:])), cluster[name], peers, reports)

@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.unit import agent_views as views
-from tests.unit.agent_views import CLOCK, NAMES, UUID, Cluster
+from tests.unit.agent_views import CLOCK, NAMES, UUID, Cluster, with_services
 from trivet.node.agent.repair import (
     Action,
     Decision,
@@ -115,7 +115,8 @@ def clusters(draw: st.DrawFn) -> Cluster:
         sentinel = draw(st.sampled_from([SentinelView(address=f"10.0.0.{n}", flags=("master",)) for n in (1, 2, 3)]))
         facts = cluster[name]
         redis = replace(facts.of(RedisFacts), instances=instances, sentinels={"cache": sentinel, "session": sentinel})
-        cluster[name] = facts.having(
+        cluster[name] = with_services(
+            facts,
             replace(found, unit=units["mariadb"]),
             redis,
             draw(st.sampled_from(SEARCHES)),

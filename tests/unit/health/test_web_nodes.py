@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from tests.unit.agent_views import with_services
 from tests.unit.health import clusters
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.desired_state import DesiredState, ExpectedNode
@@ -125,7 +126,7 @@ def test_a_web_node_whose_haproxy_loses_its_writers_is_named() -> None:
         replace(item, status="DOWN") if item.backend in ("db_writer", "db_reader") else item
         for item in web.of(ProxiesFacts).servers
     )
-    facts[WEB] = web.having(replace(web.of(ProxiesFacts), servers=down, sticky_writer=None))
+    facts[WEB] = with_services(web, replace(web.of(ProxiesFacts), servers=down, sticky_writer=None))
     found = assess(expected(), facts).problems
     assert any(item.node == WEB and item.reason == "its HAProxy has no writer" for item in found)
     assert any("HAProxy on web-1 reports this node as down in db_writer" in item.reason for item in found)

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from tests.unit.agent_views import healthy, stopped, view
+from tests.unit.agent_views import healthy, stopped, view, with_services
 from trivet.node.common.symptom import RepairAction
 from trivet.node.health.cluster import Cluster
 from trivet.node.health.desired_state import DesiredState, ExpectedNode
@@ -63,7 +63,9 @@ def test_health_report_explains_why_pages_are_not_cached(cache: CacheFacts, stat
 def test_repairs_the_cache_only_if_it_is_enabled() -> None:
     off = view(stopped(healthy(), "n1", "varnish"), "n1")
     host = replace(off.own.host, units={**off.own.host.units, "trivet-purge": "active"})
-    off = replace(off, own=replace(off.own, host=host).having(CacheFacts(relay=ServiceFacts(error="timed out"))))
+    off = replace(
+        off, own=with_services(replace(off.own, host=host), CacheFacts(relay=ServiceFacts(error="timed out")))
+    )
     on = replace(off, config=replace(off.config, terms=terms_of({"cache_enabled": True})))
     assert list(symptoms(off)) == []
     assert [item.remedy for item in symptoms(on)] == [
@@ -80,7 +82,7 @@ def test_alerts_when_an_edge_polls_no_node() -> None:
     )
     seen = view(healthy(), "n1")
     seen = replace(seen, config=replace(seen.config, terms=terms_of({"cache_enabled": True})))
-    seen = replace(seen, own=seen.own.having(replace(other, cdn_failure="refused")))
+    seen = replace(seen, own=with_services(seen.own, replace(other, cdn_failure="refused")))
     assert [(item.subject, item.remedy) for item in symptoms(seen)][-2:] == [("cdn", None), ("edges", None)]
 
 

@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.agent_views import healthy, view
+from tests.unit.agent_views import healthy, view, with_services
 from trivet.node.common.errors import AgentError
 from trivet.node.common.symptom import RepairAction, View
 from trivet.node.health.cluster import Cluster
@@ -257,7 +257,7 @@ def test_challenge_must_be_in_the_zone() -> None:
     ],
 )
 def test_only_a_stopped_daemon_blocks_changes(facts: DnsFacts, state: State, words: str, count: int) -> None:
-    nodes = {name: node.having(facts) for name, node in healthy().items()}
+    nodes = {name: with_services(node, facts) for name, node in healthy().items()}
     expected = DesiredState("test", tuple(ExpectedNode(name, node.address) for name, node in nodes.items()))
     found = list(findings(Cluster(expected, nodes)))
     assert len(found) == count
@@ -266,7 +266,7 @@ def test_only_a_stopped_daemon_blocks_changes(facts: DnsFacts, state: State, wor
 
 def seen(facts: DnsFacts, units: dict[str, str], **settings: object) -> View:
     look = view(healthy(), "n1")
-    own = replace(look.own, host=replace(look.own.host, units=units)).having(facts)
+    own = with_services(replace(look.own, host=replace(look.own.host, units=units)), facts)
     return replace(look, own=own, config=replace(look.config, terms=terms_of(settings)))
 
 

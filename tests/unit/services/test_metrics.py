@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from tests.unit.agent_views import healthy, leased, unit, view
+from tests.unit.agent_views import healthy, leased, unit, view, with_services
 from trivet.node.agent.repair import Policy, decide
 from trivet.node.common.symptom import RepairAction, View
 from trivet.node.health.cluster import Cluster
@@ -26,7 +26,7 @@ WAITS = replace(FIRES, rule="slow", fires=False)
 
 
 def seen(name: str, *, lease: bool = False, **said: MetricsFacts) -> View:
-    cluster = {node: facts.having(said.get(node, MetricsFacts())) for node, facts in healthy().items()}
+    cluster = {node: with_services(facts, said.get(node, MetricsFacts())) for node, facts in healthy().items()}
     cluster = unit(unit(cluster, name, RECORDER_UNIT, "active"), name, STORE_UNIT, "active")
     found = view(leased(cluster, "n3") if lease else cluster, name)
     return replace(found, config=replace(found.config, terms=terms_of({"metrics_enabled": True})))

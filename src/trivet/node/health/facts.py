@@ -182,10 +182,6 @@ class NodeFacts:
         facts = self.services.get(kind.NAME)
         return facts if isinstance(facts, kind) else kind(error=NOT_COLLECTED)
 
-    def having(self, *facts: ServiceFacts) -> NodeFacts:
-        """Return a copy with the facts of some services replaced."""
-        return replace(self, services={**self.services, **by_name(*facts)})
-
     def to_dict(self) -> dict[str, Any]:
         """Return the facts as JSON data, which ``trivet.node.status.facts.facts_from_dict`` reads."""
         node_facts = asdict(replace(self, services={}))
