@@ -103,5 +103,5 @@ def test_media_are_sent_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
     assert again() == UploadResult(8, 1) and (target / "a b").read_text() == "two"
     unreachable = NodeCommand(("sh", "-c", "echo Connection refused >&2; exit 255", ""))
     monkeypatch.setattr(inside, "node_command", lambda *_words, **_options: unreachable)
-    with pytest.raises(RemoteError, match="of node-1: Connection refused"):
+    with pytest.raises(RemoteError, match="on node-1: Connection refused"):
         again()

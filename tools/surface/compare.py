@@ -6,7 +6,8 @@
 
 It also compares two recordings by tests/unit/surface/record.py, such as those in `recorded/`.
 
-What was added, hidden or never documented is left out. Exit code 0: nothing is lost. 1: something is, one line each.
+Additions and undocumented variables are left out; hidden commands count.
+Exit code 0: nothing is lost. 1: something is, one line each.
 2: a file cannot be read. A line that begins with "default" is another result for who leaves a value out: with
 --no-defaults these are neither printed nor counted.
 """
@@ -63,7 +64,7 @@ def losses(old: Surface, new: Surface) -> Iterator[str]:
     renamed = renames(old, new)
     lost = {key for key in old if key not in new and (key[0], _renamed(key[1], renamed)) not in new}
     for (kind, name), before in sorted(old.items()):
-        if before.get("hidden") or before.get("documented") is False:
+        if before.get("documented") is False:
             continue
         if (kind, name) in lost:
             if not _told_before(kind, name, lost, old):
@@ -80,6 +81,12 @@ def losses(old: Surface, new: Surface) -> Iterator[str]:
 def _current_address(kind: str, name: str) -> tuple[str, str]:
     subject, colon, code = name.partition(":")
     return kind, RENAMED.get(kind, {}).get(subject, subject) + colon + code
+
+
+def _current_type(annotation: str) -> str:
+    for old, new in RENAMED["type"].items():
+        annotation = annotation.replace(old, new)
+    return annotation
 
 
 def renames(old: Surface, new: Surface) -> dict[str, str]:
@@ -159,7 +166,7 @@ def _value(before: Item, after: Item) -> Iterator[str]:
     """An option, an argument, a variable."""
     if after.get("required") and not before.get("required"):
         yield "demanded: it could be left out"
-    old_type, new_type = (RENAMED["type"].get(str(item.get("type")), str(item.get("type"))) for item in (before, after))
+    old_type, new_type = _current_type(str(before.get("type"))), _current_type(str(after.get("type")))
     if old_type != new_type and not _takes_all(old_type, new_type):
         yield _other_type(old_type, new_type)
     choices = set(map(str, before.get("choices") or ())) - set(map(str, after.get("choices") or ()))
@@ -222,7 +229,7 @@ def _call(before: Item, after: Item) -> Iterator[str]:
 
 def _attribute(before: Item, after: Item) -> Iterator[str]:
     """What a caller reads: it may say less than before, not something else."""
-    old, new = before.get("type") or "", after.get("type") or ""
+    old, new = _current_type(before.get("type") or ""), _current_type(after.get("type") or "")
     if old and new and not _members(new) <= _members(old):
         yield f"type: {old} → {new}"
     if before.get("value") != after.get("value"):

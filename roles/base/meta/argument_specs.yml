@@ -157,20 +157,20 @@ argument_specs:
         description: Tests to skip in C(/etc/lynis/custom.prf), with reasons. Containers also skip kernel settings outside C(net.). Lynis is not installed.
         type: dict
         default:
-          "FILE-6344": "The healer inspects processes and cannot bypass hidepid."
-          "USB-3000": "USB storage modules are blocked (base_hardening_modules)."
-          "PKGS-7420": "Rollouts patch one node at a time."
-          "HTTP-6710": "HAProxy terminates TLS; only nodes reach nginx."
-          "DBS-1884": "/etc/redis/redis.conf is unused; Trivet's instances require a password."
-          "DBS-1886": "/etc/redis/redis.conf is unused; Trivet needs the CONFIG command."
-          "SSH-7408:port": "The firewall restricts access (trivet_admin_networks)."
-          "SSH-7408:maxsessions": "Trivet multiplexes sessions over one connection."
-          "SSH-7408:maxauthtries": "An SSH agent with four keys would be locked out."
-          "SSH-7408:allowtcpforwarding": "Tunnels and bastions need local forwarding."
-          "KRNL-6000:net.ipv4.conf.all.forwarding": "Nodes forward connections during a gateway switchover."
-          "KRNL-6000:net.ipv4.conf.all.rp_filter": "Forwarded connections are routed asymmetrically."
-          "KRNL-6000:net.ipv4.conf.all.log_martians": "Every forwarded packet would be logged."
-          "KRNL-6000:net.ipv4.conf.default.log_martians": "Every forwarded packet would be logged."
+          "FILE-6344": "Trivet's healer has no right to see through hidepid, and looks at processes."
+          "USB-3000": "The modules for storage by USB are not loaded (base_hardening_modules)."
+          "PKGS-7420": "Packages are patched by a rotation, one node at a time."
+          "HTTP-6710": "TLS ends at HAProxy. nginx answers the nodes alone."
+          "DBS-1884": "It reads Debian's /etc/redis/redis.conf, which nothing uses. Trivet's instances ask for a password."
+          "DBS-1886": "The same; and Trivet sets a running Redis by CONFIG."
+          "SSH-7408:port": "Another port keeps nobody out. The firewall does (trivet_admin_networks)."
+          "SSH-7408:maxsessions": "Trivet asks a node several things at a time, by one connection."
+          "SSH-7408:maxauthtries": "An agent with four keys would be locked out."
+          "SSH-7408:allowtcpforwarding": "Trivet's tunnels and bastions need the way from the inside."
+          "KRNL-6000:net.ipv4.conf.all.forwarding": "A node forwards the connections of a gateway address that moves."
+          "KRNL-6000:net.ipv4.conf.all.rp_filter": "They are answered by another node than the one they came to."
+          "KRNL-6000:net.ipv4.conf.all.log_martians": "Each of their packets would be in the log."
+          "KRNL-6000:net.ipv4.conf.default.log_martians": "The same."
       base_firewall_public_tcp_ports:
         description: Extra TCP ports or ranges open to everyone.
         type: list

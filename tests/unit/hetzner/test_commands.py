@@ -33,7 +33,9 @@ class Keyboard(io.StringIO):
 @pytest.fixture
 def converged(monkeypatch: pytest.MonkeyPatch) -> list[Environment]:
     found: list[Environment] = []
-    monkeypatch.setattr(provision, "converge_environment", lambda environment, output: found.append(environment))
+    monkeypatch.setattr(
+        provision, "converge_environment", lambda environment, output: found.append(environment.description)
+    )
     return found
 
 
@@ -119,7 +121,7 @@ def test_creates_nothing_before_the_price_is_accepted(
         (f"{RENT.replace('init shop', 'init bin')} --yes", TOKEN, "bin already exists"),
         (f"{RENT.partition(' --search')[0]} --yes", TOKEN, "--search-packages or --search-key is required"),
         (f"{RENT.partition(' --location')[0]} --yes", TOKEN, "--location is required"),
-        ("init shop --location fsn1", TOKEN, "--location needs --provider"),
+        ("init shop --location fsn1", TOKEN, "--location requires --provider"),
         ("destroy shop", "shop", "add --confirm NAME"),
     ],
 )

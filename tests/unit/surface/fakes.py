@@ -120,7 +120,7 @@ class Programs:
         """Run a command line of a login shell on a node."""
         marked, _, command = line.rpartition("---'; exec ")
         reply = self(shlex.split(command), stdin, {}, node)
-        return Reply(f"{self.internals.MARK}\n" * bool(marked) + reply.out, reply.err, reply.code)
+        return Reply(f"{self.internals.OUTPUT_MARKER}\n" * bool(marked) + reply.out, reply.err, reply.code)
 
     def _system(self, program, argv):
         if argv[:3] == ["unshare", "--mount", "mmdebstrap"]:

@@ -22,11 +22,7 @@ from trivet.cli.main import main as trivet
 from trivet.errors import RemoteError
 from trivet.machines.remote.login import OUTPUT_MARKER
 from trivet.node.agent.commands import dispatch as agent
-
-try:
-    from trivet.node.specs.php import PACKAGE_OF as PHP_EXTENSIONS
-except ModuleNotFoundError:  # 260d6c55
-    PHP_EXTENSIONS = {}
+from trivet.node.specs.php import PACKAGE_OF as PHP_EXTENSIONS
 
 __all__ = ["OUTPUT_MARKER", "PHP_EXTENSIONS", "TOKEN", "Fault", "ShopServer", "agent", "trivet", "write_magento"]
 

@@ -79,7 +79,7 @@ class Recorder:
         code, out, err = self.run(line.format(**values), stdin)
         name = f"trivet {line}" + f" ({case})" * bool(case)
         print(f"{name}: exit {code}, {time.perf_counter() - began:.1f} s", err[-600:] * bool(code), file=sys.stderr)
-        if log := re.search(r"look into (\S+\.log)", err):
+        if log := re.search(r"(\S+\.log)", err):
             print(Path(log[1]).read_text()[-1000:], file=sys.stderr)
         if re.search("No such (command|option)", err):
             return {}  # An earlier release does not have it.

@@ -12,6 +12,8 @@ from pathlib import Path
 import pytest
 from surface.compare import losses
 
+from trivet.model.deprecated_commands import current_spelling
+
 ROOT = Path(__file__).parents[3]
 RELEASED = ROOT / "tools/surface/released.jsonl"
 BASELINES = sorted((ROOT / "tools/surface/recorded").glob("*.jsonl"))
@@ -25,15 +27,19 @@ NOT_RECORDED = {
 EDITS = [
     ('{"file": str(target)', '{"path": str(target)', "output trivet db dump test --file dump.sql --json: field .file"),
     (
-        '"files": done.files',
-        '"count": done.files',
+        '"files": result.files',
+        '"count": result.files',
         "output trivet mount upload test pub/media project/pub --json: field .files",
     ),
     ("typer.Exit(DAMAGED)", "typer.Exit(0)", "output trivet backup verify shop --json (damaged): 1 → 0"),
-    ('Reading("/token"', 'Reading("/me"', "rest route GET /token"),
+    ('GetEndpoint("/token"', 'GetEndpoint("/me"', "rest route GET /token"),
     ('"subject": symptom.subject,', "", "webhook alert to webhook: field .subject"),
     ('"evicted_keys": "redis_evictions_total",', "", "metric trivet_redis_evictions_total"),
-    ("def get(env: Inner, name: Name,", "def get(name: Name, env: Inner,", "argument trivet variable get 1: env is"),
+    (
+        "def get(env: EnvOrBranch, name: VariableName,",
+        "def get(name: VariableName, env: EnvOrBranch,",
+        "argument trivet variable get 1: env is",
+    ),
     ('"TREE_ID": tree,', "", "hook variables deploy: field .MAGENTO_CLOUD_TREE_ID"),
     (
         "    plan: ScalePlan\n    journal: Path\n    seconds:",
@@ -85,6 +91,11 @@ def missed(edits, lines):
     return [expected for _, _, expected in edits if not any(report.startswith(expected) for report in reports)]
 
 
+def canonical(command):
+    """Return one spelling for all the names of a command."""
+    return current_spelling(command.removeprefix("trivet ")).replace("node resize", "upscale")
+
+
 def main_baseline():
     return parse((ROOT / "tools/surface/recorded/main.jsonl").read_text())
 
@@ -124,7 +135,7 @@ def test_every_command_has_a_recorded_success():
     successes = [item for (kind, _), item in main_baseline().items() if kind == "output" and item["code"] == 0]
 
     def is_recorded(name):
-        own = [item for item in successes if f"{item['name']} ".startswith(f"{name} ")]
+        own = [item for item in successes if f"{canonical(item['name'])} ".startswith(f"{canonical(name)} ")]
         return any(item["fields"] for item in own) if ("option", f"{name} --json") in surface else bool(own)
 
     assert {

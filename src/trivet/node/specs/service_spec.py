@@ -132,7 +132,7 @@ class Name(SpecValue[str]):
     """
 
     pattern: str = r"[A-Za-z0-9][\w.-]*"
-    takes: str = "a name of letters, digits, '.', '_' and '-'"
+    takes: str = "letters, digits, '.', '_' and '-'"
 
     def read(self, value: object) -> str:
         """Accept numbers too, because YAML parses a version such as 8.2 as one."""
