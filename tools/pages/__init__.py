@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What bin/docs writes: whole pages, and blocks inside of pages that are written by hand.
+"""Generators for bin/docs: whole pages, and blocks inside manually maintained pages.
 
-A page of its own is made by a function of ``WHOLE_PAGES``: path → text. A block stands between
-``<!-- bin/docs: NAME ARGUMENT… -->`` and ``<!-- end -->`` in any page below docs/; ``BLOCKS`` has a function for each
-NAME, which gets the arguments and gives the text. A block may be a table, or a number in the middle of a sentence.
+Each function in ``WHOLE_PAGES`` returns page texts by path. A block is the text between
+``<!-- bin/docs: NAME ARGUMENT… -->`` and ``<!-- end -->``. ``BLOCKS`` maps each NAME to a function that takes the
+arguments and returns the text, which may be a table or an inline value.
 """

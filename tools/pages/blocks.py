@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Blocks in pages that are written by hand: what stands between two marks is written by bin/docs."""
+"""Regenerate the text between bin/docs markers in manually maintained pages."""
 
 from __future__ import annotations
 
@@ -7,34 +7,25 @@ import re
 from collections.abc import Callable, Mapping
 
 Block = Callable[..., str]
-"""Takes the words after its name in the mark, and gives the text between the marks."""
+"""Takes the marker's arguments and returns the text of the block."""
 MARK = re.compile(r"<!-- bin/docs: (?P<words>[^>]+?) -->(?P<text>.*?)<!-- end -->", re.DOTALL)
 
 
 class UnknownBlock(ValueError):
-    """A mark names a block that nobody makes, or gives it arguments that it does not take."""
+    """A marker names an unknown block or passes invalid arguments."""
 
 
 def filled(text: str, path: str, makers: Mapping[str, Block]) -> str:
-    """A page with every block as it should be.
-
-    Args:
-        text: the page as it is.
-        path: its path, for messages.
-        makers: who makes the block of a name.
-
-    Raises:
-        UnknownBlock: a mark that nobody can fill.
-    """
+    """Return the page with every block regenerated. ``path`` is used only in error messages."""
 
     def fill(mark: re.Match[str]) -> str:
         name, *arguments = mark["words"].split()
         try:
-            made = makers[name](*arguments)
+            content = makers[name](*arguments)
         except (KeyError, TypeError, ValueError, LookupError) as error:
             raise UnknownBlock(f"{path}: {mark['words']}: {error!r}") from error
-        # A table stands alone, a figure stands in its sentence.
-        between = f"\n{made.strip()}\n" if "\n" in made.strip() else made
-        return f"<!-- bin/docs: {mark['words']} -->{between}<!-- end -->"
+        # A table gets its own lines; a single value stays inline.
+        body = f"\n{content.strip()}\n" if "\n" in content.strip() else content
+        return f"<!-- bin/docs: {mark['words']} -->{body}<!-- end -->"
 
     return MARK.sub(fill, text)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Everything that bin/docs writes. A new generator is a function here."""
+"""Registry of the bin/docs generators. Add new generators here."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ WHOLE_PAGES: tuple[Callable[[], dict[str, str]], ...] = (
     commands.pages,
     pictures.pages,
 )
-"""Each gives whole pages: path from the root → text."""
+"""Each function returns page texts by path, relative to the repository root."""
 BLOCKS: dict[str, blocks.Block] = {
     **specs.BLOCKS,
     **keys.BLOCKS,
@@ -27,15 +27,15 @@ BLOCKS: dict[str, blocks.Block] = {
     "python-members": python_api.members,
     "versions": versions.table,
 }
-"""What stands between two marks, by the first word of the mark."""
+"""Block generators by the name used in the marker."""
 FOLDERS_OF_PAGES = ("docs/roles",)
-"""Folders in which every page is written by bin/docs: one that is written no more is removed."""
+"""Directories that contain only generated pages. bin/docs removes obsolete pages from them."""
 
 
 def wanted() -> dict[str, str]:
-    """Every page that bin/docs writes, wholly or in part, as it should be."""
-    whole = {path: text for make in WHOLE_PAGES for path, text in make().items()}
-    return {**whole, **dict(_filled(set(whole)))}
+    """Return the expected text of every fully or partly generated page, by path."""
+    whole_pages = {path: text for generate in WHOLE_PAGES for path, text in generate().items()}
+    return {**whole_pages, **dict(_filled(set(whole_pages)))}
 
 
 def _filled(whole: set[str]) -> Iterator[tuple[str, str]]:

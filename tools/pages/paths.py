@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where things are in the checkout."""
+"""Paths in the checkout."""
 
 from pathlib import Path
 

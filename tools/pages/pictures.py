@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""docs/pictures/*.svg: each is drawn from the .yml beside it.
+"""Render each docs/pictures/*.yml as an SVG file of the same name.
 
-A source has ``title``, ``size`` (width, height), ``boxes`` and ``arrows``.
+A source file has ``title``, ``size`` (width, height), ``boxes`` and ``arrows``.
 
-A box: ``id``, ``at`` (left, top), ``size``, ``text`` (lines; the first is bold) and ``look``: ``frame`` (text at its
-top), ``box`` (default), ``accent`` or ``plain`` (no border).
+A box has ``id``, ``at`` (left, top), ``size``, ``text`` (lines; the first is bold) and ``look``: ``frame`` (text at
+the top), ``box`` (default), ``accent`` or ``plain`` (no border).
 
-An arrow: ``from`` and ``to``, each ``ID.SIDE`` or ``ID.SIDE.SHARE`` (left, right, top, bottom; share of the side, 0 to
-1, by default 0.5), ``text``, ``look`` (``dashed``), ``both: true`` for two heads, ``heads: false`` for none.
+An arrow has ``from`` and ``to``, each ``ID.SIDE`` or ``ID.SIDE.FRACTION``. SIDE is left, right, top or bottom, and
+FRACTION is the position along it (0 to 1, default 0.5). Optional keys: ``text``, ``look`` (``dashed``), ``both: true``
+for two arrowheads, ``heads: false`` for none.
 """
 
 from __future__ import annotations
@@ -46,7 +47,7 @@ STYLE = """
 
 
 def pages() -> dict[str, str]:
-    """Every picture, by its path."""
+    """Return the SVG of every picture, by path."""
     sources = sorted((ROOT / FOLDER).glob("*.yml"))
     return {
         f"{FOLDER}/{source.stem}.svg": drawn(yaml.safe_load(source.read_text(encoding="utf-8")), source.name)
@@ -55,7 +56,7 @@ def pages() -> dict[str, str]:
 
 
 def drawn(source: Mapping[str, Any], name: str) -> str:
-    """A picture as SVG."""
+    """Render a picture as SVG."""
     width, height = source["size"]
     boxes = {box["id"]: box for box in source["boxes"]}
     lines = [
@@ -75,43 +76,39 @@ def drawn(source: Mapping[str, Any], name: str) -> str:
 
 
 def box_lines(box: Mapping[str, Any]) -> Iterable[str]:
-    """A box with its text: in the middle, of a frame at the top."""
+    """Yield the SVG of a box. Its text is centered, or at the top for a frame."""
     (left, top), (width, height) = box["at"], box["size"]
-    look = box.get("look", "box")
+    style = box.get("look", "box")
     texts = box.get("text", [])
-    yield f'<rect class="{look}" x="{left}" y="{top}" width="{width}" height="{height}" rx="6"/>'
-    begin = top + 20 if look == "frame" else top + height / 2 - (len(texts) - 1) * LINE / 2 + 4.5
+    yield f'<rect class="{style}" x="{left}" y="{top}" width="{width}" height="{height}" rx="6"/>'
+    first_y = top + 20 if style == "frame" else top + height / 2 - (len(texts) - 1) * LINE / 2 + 4.5
     for number, text in enumerate(texts):
-        kind = "bold" if number == 0 and look != "plain" else "small"
-        place = f'x="{left + width / 2:g}" y="{begin + number * LINE:g}"'
-        yield f'<text class="{kind}" {place} text-anchor="middle">{escape(text)}</text>'
+        text_class = "bold" if number == 0 and style != "plain" else "small"
+        position = f'x="{left + width / 2:g}" y="{first_y + number * LINE:g}"'
+        yield f'<text class="{text_class}" {position} text-anchor="middle">{escape(text)}</text>'
 
 
 def arrow_lines(arrow: Mapping[str, Any], boxes: Mapping[str, Mapping[str, Any]]) -> Iterable[str]:
-    """A straight line from side to side, its text beside its middle."""
+    """Yield the SVG of a straight arrow, with its label next to the midpoint."""
     (x1, y1), (x2, y2) = end(arrow["from"], boxes), end(arrow["to"], boxes)
     heads = ' marker-end="url(#head)"' if arrow.get("heads", True) else ""
     heads += ' marker-start="url(#head)"' if arrow.get("both") else ""
-    look = " ".join(["arrow", *([arrow["look"]] if "look" in arrow else [])])
-    yield f'<line class="{look}" x1="{x1:g}" y1="{y1:g}" x2="{x2:g}" y2="{y2:g}"{heads}/>'
+    classes = " ".join(["arrow", *([arrow["look"]] if "look" in arrow else [])])
+    yield f'<line class="{classes}" x1="{x1:g}" y1="{y1:g}" x2="{x2:g}" y2="{y2:g}"{heads}/>'
     if "text" in arrow:
-        anchor, place = ("start", (x1 + x2) / 2 + 7) if abs(x2 - x1) < abs(y2 - y1) else ("middle", (x1 + x2) / 2)
-        above = (y1 + y2) / 2 + (4 if anchor == "start" else -6)
-        yield f'<text class="small" x="{place:g}" y="{above:g}" text-anchor="{anchor}">{escape(arrow["text"])}</text>'
+        anchor, text_x = ("start", (x1 + x2) / 2 + 7) if abs(x2 - x1) < abs(y2 - y1) else ("middle", (x1 + x2) / 2)
+        text_y = (y1 + y2) / 2 + (4 if anchor == "start" else -6)
+        yield f'<text class="small" x="{text_x:g}" y="{text_y:g}" text-anchor="{anchor}">{escape(arrow["text"])}</text>'
 
 
 def end(place: str, boxes: Mapping[str, Mapping[str, Any]]) -> tuple[float, float]:
-    """A point on the side of a box.
-
-    Raises:
-        KeyError: there is no such box or side.
-    """
+    """Return the coordinates of ``ID.SIDE[.FRACTION]``. Raise KeyError for an unknown box or side."""
     name, side, *rest = place.split(".", 2)
-    share = float(rest[0]) if rest else 0.5
+    fraction = float(rest[0]) if rest else 0.5
     (left, top), (width, height) = boxes[name]["at"], boxes[name]["size"]
     return {
-        "left": (left, top + share * height),
-        "right": (left + width, top + share * height),
-        "top": (left + share * width, top),
-        "bottom": (left + share * width, top + height),
+        "left": (left, top + fraction * height),
+        "right": (left + width, top + fraction * height),
+        "top": (left + fraction * width, top),
+        "bottom": (left + fraction * width, top + height),
     }[side]

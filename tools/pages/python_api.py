@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The blocks of docs/reference/python.md: an example file, and the members of ``trivet.api``."""
+"""Generate the blocks of docs/reference/python.md: examples and the members of ``trivet.api``."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ CLASSES = "Environment Database Mounts Variables Crons Cache Metrics Magento Lab
 
 
 def example(name: str) -> str:
-    """A file of docs/examples, without its license line."""
+    """Return a file of docs/examples as a code block, without its license line."""
     code = (ROOT / "docs/examples" / name).read_text(encoding="utf-8").partition("\n")[2]
     return f"```python\n{code}```"
 
@@ -41,7 +41,7 @@ def _is_documented(kind: type, name: str) -> bool:
 
 
 def _row(name: str, member: Any) -> str:
-    """The required parameters, and the first line of the docstring."""
+    """Return a list item with the member's required parameters and the first line of its docstring."""
     if not isinstance(member, property):
         parameters = [item for item in inspect.signature(member).parameters.values() if item.name != "self"]
         required = [item.name for item in parameters if item.default is item.empty]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tables of ports, paths, settings and backends, from the service specs."""
+"""Generate the tables of ports, paths, settings and backends from the service specs."""
 
 from __future__ import annotations
 
@@ -25,57 +25,57 @@ def services() -> str:
 
 
 def ports() -> str:
-    """Every port by its number."""
-    found = [(port, contract.service) for contract in SPECS for port in contract.all_ports]
+    """Return a table of all ports, sorted by number."""
+    service_ports = [(port, spec.service) for spec in SPECS for port in spec.all_ports]
     rows = [
         (number(port), setting(port), service, what(port), listens(port), opened(port), "yes" if web(port) else "")
-        for port, service in sorted(found, key=lambda item: item[0].default)
+        for port, service in sorted(service_ports, key=lambda item: item[0].default)
     ]
-    head = ("port", "setting", "service", "purpose", "listens on", "open to", "also on web nodes")
-    return table(head, rows)
+    header = ("port", "setting", "service", "purpose", "listens on", "open to", "also on web nodes")
+    return table(header, rows)
 
 
 def number(port: Port) -> str:
-    """The port or range, with its protocols where TCP is not the only one."""
+    """Format a port or port range. List the protocols unless it uses only TCP."""
     text = f"{port.default}" if port.last is None else f"{port.default}–{port.last}"
     return text if port.protocols == ("tcp",) else f"{text} ({', '.join(each.upper() for each in port.protocols)})"
 
 
 def setting(term: SpecValue[int]) -> str:
-    """The variable by which it is set; empty for what is fixed."""
+    """Return the variable that overrides a value, or an empty string if the value is fixed."""
     return f"`{term.name}`" if term.setting else ""
 
 
 def what(port: Port) -> str:
-    """What it is for, and in which environments."""
+    """Describe the purpose of a port, and the setting that enables it."""
     return port.what if port.only is None else f"{port.what}; only with `{port.only[0].name}: {port.only[1]}`"
 
 
 def listens(port: Port) -> str:
-    """The addresses."""
+    """List the addresses that a port is bound to."""
     return ", ".join(port.listens)
 
 
 def opened(port: Port) -> str:
-    """Who may connect from another machine."""
+    """List the remote peers that may connect to a port."""
     return ", ".join(WHO[peer] for peer in port.peers if peer in WHO)
 
 
 def web(port: Port) -> bool:
-    """Whether it is open on a web node."""
+    """Return whether a port is also open on web nodes."""
     local = port.listens == (Listen.LOCAL,) and port.only is None
     return Peer.WEB in port.peers or Peer.ADMIN in port.peers or local
 
 
 def places() -> str:
-    """Every path that a contract has."""
-    found = [place for contract in SPECS for place in contract.places]
-    rows = [(f"`{place.default}`", place.what, f"`{place.name}`" if place.setting else "") for place in found]
+    """Return a table of the paths in the service specs."""
+    paths = [path for spec in SPECS for path in spec.places]
+    rows = [(f"`{path.default}`", path.what, f"`{path.name}`" if path.setting else "") for path in paths]
     return table(("path", "purpose", "setting"), rows)
 
 
 def backends() -> str:
-    """The backends of HAProxy."""
+    """Return a table of the HAProxy backends."""
     rows = [
         (
             f"`{backend.name}`",
@@ -87,21 +87,21 @@ def backends() -> str:
         )
         for backend in BACKENDS.values()
     ]
-    head = ("backend", "servers' port", "reached at", "hold port", "agent check", "server selection")
-    return table(head, rows)
+    header = ("backend", "servers' port", "reached at", "hold port", "agent check", "server selection")
+    return table(header, rows)
 
 
 def settings() -> str:
-    """Every setting of a contract."""
+    """Return a table of the settings in the service specs."""
     rows = [
-        (f"`{name}`", default(term), kind(term), term.what, "yes" if term.changeable else "no")
-        for name, term in SETTINGS.items()
+        (f"`{name}`", default(value), kind(value), value.what, "yes" if value.changeable else "no")
+        for name, value in SETTINGS.items()
     ]
     return table(("variable", "default", "type", "description", "can change later"), rows)
 
 
 def default(term: SpecValue[Any]) -> str:
-    """The default; by what it follows from, where that makes a difference."""
+    """Format a setting's default. If it depends on another setting, list each case."""
     if isinstance(term, NameBy):
         return ", ".join(_value(value, other) for other, value in term.defaults.items())
     return f"`{term.default}`"
@@ -112,7 +112,7 @@ def _value(value: str | Name, other: str) -> str:
 
 
 def kind(term: object) -> str:
-    """What a setting takes."""
+    """Describe the values that a setting accepts."""
     if isinstance(term, Name):
         return term.takes
     return {Port: "a port", Place: "an absolute path", Days: "days", Limit: "a positive integer"}.get(
@@ -121,7 +121,7 @@ def kind(term: object) -> str:
 
 
 def table(head: Iterable[str], rows: Iterable[Iterable[str]]) -> str:
-    """A table in Markdown."""
+    """Format a Markdown table."""
     head = tuple(head)
     lines = [f"| {' | '.join(cells)} |" for cells in (head, *rows)]
     return "\n".join([lines[0], "|" + "---|" * len(head), *lines[1:]]) + "\n"

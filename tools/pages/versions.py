@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The versions of the services, by release of Debian."""
+"""Generate the table of service versions by Debian release."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ SERVICES = (
     *("PHP", "MariaDB", "Galera", "Redis", "Valkey", "RabbitMQ", "OpenSearch", "Java"),
     *("HAProxy", "keepalived", "nginx", "GlusterFS", "restic"),
 )
-"""In small letters each is a fact of a release."""
+"""In lower case, each name is an attribute of a Debian release."""
 
 
 def table() -> str:
-    """A row for each service."""
+    """Return a table with one row per service and one column per Debian release."""
     releases = RELEASES.values()
     rows = [["", *(f"Debian {item.version}, `{item.name}`" for item in releases)], ["---"] * (len(releases) + 1)]
     rows += [[name, *(getattr(item, name.lower()) or "none" for item in releases)] for name in SERVICES]

@@ -1,15 +1,15 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Print what a caller of one release of Trivet loses in a later one, from two outputs of `read.py`.
+"""Print the breaking changes between two releases of Trivet, given two outputs of `read.py`.
 
     tools/surface/compare.py OLD.jsonl NEW.jsonl
 
 It also compares two recordings by tests/unit/surface/record.py, such as those in `recorded/`.
 
-Additions and undocumented variables are left out; hidden commands count.
-Exit code 0: nothing is lost. 1: something is, one line each.
-2: a file cannot be read. A line that begins with "default" is another result for who leaves a value out: with
---no-defaults these are neither printed nor counted.
+Additions and undocumented variables are ignored; hidden commands are compared. A line that begins with "default"
+reports a changed default value. With --no-defaults, such lines are neither printed nor counted.
+
+Exit codes: 0 no breaking changes, 1 breaking changes (one per line), 2 a file cannot be read.
 """
 
 from __future__ import annotations
@@ -25,13 +25,13 @@ from typing import Any
 Item = dict[str, Any]
 Surface = dict[tuple[str, str], Item]
 WIDER = {("integer", "float"), ("int", "float"), ("bool", "str"), ("int", "str"), ("float", "str"), ("path", "text")}
-"""Types that take all that another takes."""
+"""Pairs of old and new types where the new type accepts every value of the old one."""
 CONTAINERS = {"Sequence", "Iterable", "Mapping", "Collection"}
 CLASS = re.compile(r"\b[a-z_]+\.[A-Z]\w*")
-"""A class of Trivet in a type, or at the beginning of a member's address."""
+"""Matches a Trivet class in a type annotation, or at the start of a member's qualified name."""
 
 RENAMED: dict[str, dict[str, str]] = json.loads(Path(__file__).with_name("renamed.json").read_text(encoding="utf-8"))
-"""By kind, the current names of things that `read.py` names after a class, a module or a row of the manual."""
+"""Current names, by kind, of the items that `read.py` names after a class, a module or a row in the docs."""
 
 
 def main() -> int:
@@ -59,7 +59,7 @@ def _read(path: Path) -> Surface:
 
 
 def losses(old: Surface, new: Surface) -> Iterator[str]:
-    """One line for each thing that is gone or takes less."""
+    """Yield one line for each item that was removed or changed incompatibly."""
     old = {(key if key in new else _current_address(*key)): item for key, item in old.items()}
     renamed = renames(old, new)
     lost = {key for key in old if key not in new and (key[0], _renamed(key[1], renamed)) not in new}
@@ -71,9 +71,9 @@ def losses(old: Surface, new: Surface) -> Iterator[str]:
                 yield f"gone     {kind} {name}"
             continue
         after = new.get((kind, name)) or new[kind, _renamed(name, renamed)]
-        for what in CHECKS.get(kind, lambda before, after: ())(_with_names(before, renamed), after):
-            word, _, rest = what.partition(": ")
-            yield f"{word:<8} {kind} {name}: {rest}"
+        for change in CHECKS.get(kind, lambda before, after: ())(_with_names(before, renamed), after):
+            label, _, detail = change.partition(": ")
+            yield f"{label:<8} {kind} {name}: {detail}"
     yield from _moved_arguments(old, new)
     yield from _new_demands(old, new)
 
@@ -90,39 +90,40 @@ def _current_type(annotation: str) -> str:
 
 
 def renames(old: Surface, new: Surface) -> dict[str, str]:
-    """Classes that have another name or module now, by what stands in their place in the same types.
+    """Map the old names of renamed or moved classes to the new ones, by comparing corresponding annotations.
 
-    No caller notices: he gets their objects, and what he may import is a thing of its own ("class trivet.api.…").
+    Such a rename breaks no caller, who only receives instances. Importable names are separate items
+    ("class trivet.api.…").
     """
-    found: dict[str, str] = {}
-    for _ in range(4):  # What a renamed class leads to is seen once its own name is known.
+    mapping: dict[str, str] = {}
+    for _ in range(4):  # Each pass finds the classes referenced by those found in the previous pass.
         for (kind, name), before in old.items():
-            after = new.get((kind, name)) or new.get((kind, _renamed(name, found)))
+            after = new.get((kind, name)) or new.get((kind, _renamed(name, mapping)))
             if after is None or kind not in ("class", "function", "method", "attribute"):
                 continue
-            for one, other in zip(_types(before, after), _types(after, before), strict=False):
-                words, others = CLASS.findall(one), CLASS.findall(other)
-                if CLASS.sub("", one) == CLASS.sub("", other):
-                    found |= {a: b for a, b in zip(words, others, strict=True) if a != b}
-    return found
+            for old_type, new_type in zip(_types(before, after), _types(after, before), strict=False):
+                old_classes, new_classes = CLASS.findall(old_type), CLASS.findall(new_type)
+                if CLASS.sub("", old_type) == CLASS.sub("", new_type):
+                    mapping |= {a: b for a, b in zip(old_classes, new_classes, strict=True) if a != b}
+    return mapping
 
 
 def _types(item: Item, other: Item) -> list[str]:
-    """Of the parameters that both have: a new one must not move the others out of their pairs."""
-    both = {parameter["name"] for parameter in other.get("parameters", ())}
-    shared = (parameter for parameter in item.get("parameters", ()) if parameter["name"] in both)
+    """Return an item's own type and the types of the parameters in both items, so that added ones are skipped."""
+    other_names = {parameter["name"] for parameter in other.get("parameters", ())}
+    shared = (parameter for parameter in item.get("parameters", ()) if parameter["name"] in other_names)
     parameters = sorted(shared, key=lambda parameter: str(parameter["name"]))
     return [item.get("type") or item.get("returns") or "", *(parameter["type"] for parameter in parameters)]
 
 
 def _renamed(name: str, renamed: dict[str, str]) -> str:
-    """The address of a member of a class that was renamed."""
-    found = CLASS.match(name)
-    return renamed.get(found[0], found[0]) + name[found.end() :] if found else name
+    """Apply class renames to a member's qualified name."""
+    match = CLASS.match(name)
+    return renamed.get(match[0], match[0]) + name[match.end() :] if match else name
 
 
 def _with_names(item: Item, renamed: dict[str, str]) -> Item:
-    """What was, in the names of now."""
+    """Apply class renames to an item's type annotations."""
     if not renamed or not {"type", "returns", "parameters"} & item.keys():
         return item
     text = CLASS.sub(lambda found: renamed.get(found[0], found[0]), json.dumps(item))
@@ -130,29 +131,34 @@ def _with_names(item: Item, renamed: dict[str, str]) -> Item:
 
 
 def _told_before(kind: str, name: str, lost: set[tuple[str, str]], old: Surface) -> bool:
-    """Whether the line about a lost command, class or error says it already."""
+    """Return whether the removal of the item's command, class or error is already reported."""
     if kind in ("option", "argument", "command"):
         return ("command", name.rpartition(" ")[0]) in lost
     if kind == "exit code" and name.startswith("error "):
         return ("class", f"trivet.errors.{name.removeprefix('error ')}") in lost
-    if kind in ("method", "attribute") and (found := CLASS.match(name)):
-        owners = {address for (what, address), item in old.items() if what == "class" and item["type"] == found[0]}
+    if kind in ("method", "attribute") and (match := CLASS.match(name)):
+        owners = {
+            address for (item_kind, address), item in old.items() if item_kind == "class" and item["type"] == match[0]
+        }
         return any(("class", address) in lost for address in owners)
     return False
 
 
 def _moved_arguments(old: Surface, new: Surface) -> Iterator[str]:
-    """Arguments that have another position. A new name in the same position is no loss."""
+    """Report arguments that moved to another position. Renaming one in place is compatible."""
     positions = {
         (name.rpartition(" ")[0], item["called"]): name for (kind, name), item in new.items() if kind == "argument"
     }
     for (kind, name), before in sorted(old.items()):
-        if kind == "argument" and (now := positions.get((name.rpartition(" ")[0], before["called"]), name)) != name:
-            yield f"changed  argument {name}: {before['called']} is now number {now.rpartition(' ')[2]}"
+        if (
+            kind == "argument"
+            and (new_name := positions.get((name.rpartition(" ")[0], before["called"]), name)) != name
+        ):
+            yield f"changed  argument {name}: {before['called']} is now number {new_name.rpartition(' ')[2]}"
 
 
 def _new_demands(old: Surface, new: Surface) -> Iterator[str]:
-    """What a command, a role or a plugin that was there wants now and did not know before."""
+    """Report new required options, arguments and variables of existing commands and roles."""
     for (kind, name), after in sorted(new.items()):
         if (kind, name) in old or not after.get("required"):
             continue
@@ -163,7 +169,7 @@ def _new_demands(old: Surface, new: Surface) -> Iterator[str]:
 
 
 def _value(before: Item, after: Item) -> Iterator[str]:
-    """An option, an argument, a variable."""
+    """Compare two versions of an option, argument, variable or setting."""
     if after.get("required") and not before.get("required"):
         yield "demanded: it could be left out"
     old_type, new_type = _current_type(str(before.get("type"))), _current_type(str(after.get("type")))
@@ -198,37 +204,41 @@ def _takes_all(before: str, after: str) -> bool:
 
 
 def _call(before: Item, after: Item) -> Iterator[str]:
-    """A function, a method, the making of an object."""
-    known = {parameter["name"]: parameter for parameter in after["parameters"]}
+    """Compare two signatures of a function, method or constructor."""
+    new_parameters = {parameter["name"]: parameter for parameter in after["parameters"]}
     kinds = {parameter["takes"] for parameter in after["parameters"]}
-    places = [name for name, parameter in known.items() if parameter["takes"].startswith("positional")]
-    for place, parameter in enumerate(p for p in before["parameters"] if p["takes"].startswith("positional")):
+    positional = [name for name, parameter in new_parameters.items() if parameter["takes"].startswith("positional")]
+    for index, parameter in enumerate(p for p in before["parameters"] if p["takes"].startswith("positional")):
         name = parameter["name"]
-        if name in known and (place >= len(places) or places[place] != name) and "var_positional" not in kinds:
-            yield f"changed: parameter {name} is no longer number {place + 1}"
+        if (
+            name in new_parameters
+            and (index >= len(positional) or positional[index] != name)
+            and "var_positional" not in kinds
+        ):
+            yield f"changed: parameter {name} is no longer number {index + 1}"
     for parameter in before["parameters"]:
         name = parameter["name"]
-        now = known.get(name)
-        if now is None:
+        current = new_parameters.get(name)
+        if current is None:
             if not (parameter["takes"] == "keyword_only" and "var_keyword" in kinds):
                 yield f"gone: parameter {name}"
             continue
-        if "default" in parameter and "default" not in now:
+        if "default" in parameter and "default" not in current:
             yield f"demanded: parameter {name} could be left out"
-        elif parameter.get("default") != now.get("default"):
-            yield f"default: parameter {name}: {_short(parameter.get('default'))} → {_short(now.get('default'))}"
-        lost = _members(parameter["type"]) - _members(now["type"])
-        if lost and now["type"] and not CONTAINERS & {word.partition("[")[0] for word in _members(now["type"])}:
-            yield f"type: parameter {name} took {' or '.join(sorted(lost))}; it takes {now['type']}"
-    names = {parameter["name"] for parameter in before["parameters"]}
-    for name, parameter in known.items():
-        if name not in names and "default" not in parameter and not parameter["takes"].startswith("var"):
+        elif parameter.get("default") != current.get("default"):
+            yield f"default: parameter {name}: {_short(parameter.get('default'))} → {_short(current.get('default'))}"
+        lost = _members(parameter["type"]) - _members(current["type"])
+        if lost and current["type"] and not CONTAINERS & {word.partition("[")[0] for word in _members(current["type"])}:
+            yield f"type: parameter {name} took {' or '.join(sorted(lost))}; it takes {current['type']}"
+    old_names = {parameter["name"] for parameter in before["parameters"]}
+    for name, parameter in new_parameters.items():
+        if name not in old_names and "default" not in parameter and not parameter["takes"].startswith("var"):
             yield f"demanded: parameter {name}"
     yield from _attribute({"type": before["returns"]}, {"type": after["returns"]})
 
 
 def _attribute(before: Item, after: Item) -> Iterator[str]:
-    """What a caller reads: it may say less than before, not something else."""
+    """Compare two versions of an attribute or return value. Its type may only become narrower."""
     old, new = _current_type(before.get("type") or ""), _current_type(after.get("type") or "")
     if old and new and not _members(new) <= _members(old):
         yield f"type: {old} → {new}"
@@ -237,34 +247,34 @@ def _attribute(before: Item, after: Item) -> Iterator[str]:
 
 
 def _members(annotation: str) -> set[str]:
-    """The types of a union, without what stands inside of brackets."""
+    """Split a union annotation into its top-level members."""
     parts, depth = [""], 0
-    for letter in annotation:
-        depth += {"[": 1, "]": -1}.get(letter, 0)
-        if letter == "|" and not depth:
+    for char in annotation:
+        depth += {"[": 1, "]": -1}.get(char, 0)
+        if char == "|" and not depth:
             parts.append("")
         else:
-            parts[-1] += letter
+            parts[-1] += char
     return {part.strip() for part in parts if part.strip()}
 
 
 def _keys(before: Item, after: Item) -> Iterator[str]:
-    """Keys of printed JSON; where some are known by a run alone, no key counts as gone."""
+    """Report removed JSON keys, unless the new output has keys that are known only at run time."""
     for key in sorted(set(before["keys"]) - set(after["keys"])) if not after["open"] else ():
         yield f"gone: key {key}"
 
 
 def _recording(before: Item, after: Item) -> Iterator[str]:
-    """The exit code or HTTP status, the required inputs, and the fields of a recorded output."""
+    """Compare the exit code or HTTP status, the required inputs and the fields of two recordings."""
     yield from _exit_code(before, after)
     for name in sorted(set(after.get("needs", ())) - set(before.get("needs", ()))):
         yield f"demanded: {name}"
-    gone: tuple[str, ...] = ()
+    removed_prefixes: tuple[str, ...] = ()
     for path, types in sorted(before["fields"].items()):
-        if path.startswith(gone):
+        if path.startswith(removed_prefixes):
             continue
         if path not in after["fields"]:
-            gone += (f"{path}.", f"{path}[")
+            removed_prefixes += (f"{path}.", f"{path}[")
             yield f"gone: field {path}"
         elif lost := sorted(set(types) - set(after["fields"][path])):
             yield f"type: field {path}: no longer {', '.join(lost)}"
@@ -277,11 +287,11 @@ def _role(before: Item, after: Item) -> Iterator[str]:
 
 def _plugin(before: Item, after: Item) -> Iterator[str]:
     for name, option in before["options"].items():
-        now = after["options"].get(name)
-        if now is None:
+        current = after["options"].get(name)
+        if current is None:
             yield f"gone: option {name}"
-        elif option["type"] != now["type"] and not _takes_all(option["type"], now["type"]):
-            yield f"type: option {name}: {option['type']} → {now['type']}"
+        elif option["type"] != current["type"] and not _takes_all(option["type"], current["type"]):
+            yield f"type: option {name}: {option['type']} → {current['type']}"
     for name, option in after["options"].items():
         if option["required"] and not before["options"].get(name, {}).get("required"):
             yield f"demanded: option {name}"

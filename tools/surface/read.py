@@ -1,17 +1,17 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Print all that callers of Trivet rely on, as sorted JSON lines. `released.jsonl` is that of the last release.
+"""Print the public interface of Trivet as sorted JSON lines. `released.jsonl` is the output for the last release.
 
     tools/surface/read.py CHECKOUT PYTHON > tools/surface/released.jsonl
 
-CHECKOUT is a folder with Trivet's source, PYTHON one that has its dependencies (.venv/bin/python). The checkout is only
-read. Exit code 0: printed. 2: a part of Trivet could not be read, and nothing is printed.
+CHECKOUT is a directory with Trivet's source; it is not modified. PYTHON is an interpreter that has its dependencies
+(.venv/bin/python). Exit codes: 0 success, 2 part of the interface could not be read (nothing is printed).
 
-Every line has a "kind" and a "name", which are one thing's address. Kinds:
+Each line is identified by its "kind" and "name". Kinds:
 
     command, argument, option, word     of trivet, trivet-agent and bin/demo
-    class, function, method, attribute  of the modules that docs/reference/python.md names, and of the classes that a
-                                        caller gets or gives there
+    class, function, method, attribute  of the modules named in docs/reference/python.md, and of the classes that
+                                        their functions accept or return
     exit code, json                     keys that --json prints
     role, role variable, setting        with type and default
     inventory variable, environment variable
@@ -40,19 +40,19 @@ from typing import Any
 
 Item = dict[str, Any]
 PARTS: list[Callable[[Path], Iterator[Item]]] = []
-"""What is told, in no particular order: each takes the checkout."""
+"""Collectors, in no particular order. Each takes the checkout and yields the items of one part of the interface."""
 API = ("trivet.api", "trivet.errors")
-"""The modules of the API where the checkout has no docs/reference/python.md."""
+"""API modules that are read even if the checkout has no docs/reference/python.md."""
 CODE = ("src", "plugins", "roles", "playbooks", "inventories", "bin")
 UNWRITTEN = {"journal", "results", "contributing", "internals"}
-"""Folders of docs/ that are for makers, not for callers."""
+"""Subdirectories of docs/ for contributors. They do not define the public interface."""
 WORDS = {
     "trivet recover ENV": "trivet.api.recover:SERVICES",
     "trivet chaos ENV": "trivet.chaos.scenarios:catalogue",
     "--size": "trivet.model.size:SIZES",
     "--contract": "trivet.probe.workloads:CONTRACTS",
 }
-"""Words that commands take as plain text, and what has them in the source: names, or objects with names."""
+"""Free-text arguments, and the source attribute that lists their valid values (names, or objects with a name)."""
 EARLIER_PACKAGES = {"trivet.node.specs": "trivet.node.contracts", "trivet.probe.workloads": "trivet.probe.contracts"}
 COMPLETION = ("--install-completion", "--show-completion")
 """Typer's own options."""
@@ -60,7 +60,7 @@ PLUGIN_KINDS = ("action", "filter", "inventory", "lookup", "modules", "test")
 
 
 def main() -> int:
-    """Start PYTHON with the checkout's source, since each checkout has to be imported in a process of its own."""
+    """Run this script again under PYTHON, because each checkout must be imported in a separate process."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("checkout", type=Path, help="folder with Trivet's source")
     parser.add_argument("python", help="Python that has Trivet's dependencies")
@@ -71,32 +71,32 @@ def main() -> int:
     environment = {name: value for name, value in os.environ.items() if not name.startswith("TRIVET_")}
     environment |= {"PYTHONPATH": str(root / "src"), "PYTHONDONTWRITEBYTECODE": "1", "COLUMNS": "200"}
     try:
-        done = subprocess.run(
+        result = subprocess.run(
             [args.python, __file__, "--inside", str(root)], env=environment, stdout=subprocess.PIPE, check=False
         )
     except OSError as error:
         parser.error(f"{args.python}: {error.strerror}")
-    if done.returncode == 0:
-        sys.stdout.buffer.write(done.stdout)
-    return 2 if done.returncode else 0
+    if result.returncode == 0:
+        sys.stdout.buffer.write(result.stdout)
+    return 2 if result.returncode else 0
 
 
 def inside(root: Path) -> int:
-    """All of it, in the Python that has the dependencies."""
+    """Collect and print all items. This runs in the child process, which has Trivet's dependencies."""
     import trivet
 
     if root not in Path(trivet.__file__).resolve().parents:
         print(f"surface: another Trivet is imported: {trivet.__file__}", file=sys.stderr)
         return 2
-    found: dict[tuple[str, str], Item] = {}
-    for part in PARTS:
-        for item in part(root):
+    items: dict[tuple[str, str], Item] = {}
+    for collect in PARTS:
+        for item in collect(root):
             key = (item["kind"], item["name"])
-            if key in found and found[key] != item:
-                item = _merged(found[key], item)
-            found[key] = item
-    for _, item in sorted(found.items()):
-        # A default may be the home of who runs this.
+            if key in items and items[key] != item:
+                item = _merged(items[key], item)
+            items[key] = item
+    for _, item in sorted(items.items()):
+        # A default may contain the current user's home directory.
         line = json.dumps(item, ensure_ascii=False, sort_keys=True, default=str)
         print(line.replace(str(root), "$CHECKOUT").replace(str(Path.home()), "~"))
     return 0
@@ -113,7 +113,7 @@ def _import(name: str) -> types.ModuleType:
 
 
 def _merged(one: Item, other: Item) -> Item:
-    """What two places say of one thing, such as an event that both of them print."""
+    """Merge two items with the same kind and name, such as an event that is printed in two places."""
     if "keys" not in one:
         return {**one, **other}
     return {**one, "keys": sorted({*one["keys"], *other["keys"]}), "open": one["open"] or other["open"]}
@@ -124,7 +124,7 @@ def _merged(one: Item, other: Item) -> Item:
 
 @PARTS.append
 def commands(root: Path) -> Iterator[Item]:
-    """Those of ``trivet``, and of the demo, by what Typer makes of them."""
+    """Yield the commands of ``trivet`` and ``bin/demo``, as Typer builds them."""
     import typer
 
     yield from _command(typer.main.get_command(importlib.import_module("trivet.cli.main").app), "trivet")
@@ -135,9 +135,9 @@ def commands(root: Path) -> Iterator[Item]:
 def _command(command: Any, name: str, hidden: bool = False) -> Iterator[Item]:
     hidden = hidden or bool(command.hidden)
     yield {"kind": "command", "name": name, "hidden": hidden}
-    place = 0
+    position = 0
     for parameter in command.params:
-        about = {
+        properties = {
             "required": bool(parameter.required),
             "type": _kind_of_value(parameter),
             "default": _default(parameter.default),
@@ -147,19 +147,19 @@ def _command(command: Any, name: str, hidden: bool = False) -> Iterator[Item]:
             "hidden": hidden or bool(getattr(parameter, "hidden", False)),
         }
         if parameter.param_type_name == "argument":
-            yield {"kind": "argument", "name": f"{name} {place + 1}", "called": parameter.name, **about}
-            place += 1
+            yield {"kind": "argument", "name": f"{name} {position + 1}", "called": parameter.name, **properties}
+            position += 1
             continue
         flag = bool(getattr(parameter, "is_flag", False))
         for word in (*parameter.opts, *parameter.secondary_opts):
             if word not in COMPLETION:
-                yield {"kind": "option", "name": f"{name} {word}", "flag": flag, **about}
-    for word, inner in sorted(getattr(command, "commands", {}).items()):
-        yield from _command(inner, f"{name} {word}", hidden)
+                yield {"kind": "option", "name": f"{name} {word}", "flag": flag, **properties}
+    for word, subcommand in sorted(getattr(command, "commands", {}).items()):
+        yield from _command(subcommand, f"{name} {word}", hidden)
 
 
 def _kind_of_value(parameter: Any) -> str:
-    """The same words whether Typer stands on Click (up to 0.2x) or has a copy of its own with other attributes."""
+    """Return a parameter's type name, the same for Click-based Typer (up to 0.2x) and Typer with its own parser."""
     kind = getattr(parameter, "type", None)
     if kind is None:
         kind = parameter.type_descriptor.annotation
@@ -180,38 +180,38 @@ def _default(value: Any) -> Any:
         return [_default(item) for item in value]
     if isinstance(value, Path):
         return str(value)
-    # What click has for "not set", a function, an object: its address would differ at each run.
+    # Click's UNSET sentinel, a function or another object. Its repr may have an address that changes on every run.
     return None if "UNSET" in repr(value).upper() else f"<{type(value).__name__}>"
 
 
 @PARTS.append
 def words(root: Path) -> Iterator[Item]:
-    """What a command takes where its type only says text."""
-    for command, place in WORDS.items():
-        module, _, name = place.partition(":")
+    """Yield the valid values of free-text arguments."""
+    for command, location in WORDS.items():
+        module, _, name = location.partition(":")
         with contextlib.suppress(ModuleNotFoundError):
-            known = getattr(_import(module), name)
-            for word in known() if callable(known) else known:
+            values = getattr(_import(module), name)
+            for word in values() if callable(values) else values:
                 yield {"kind": "word", "name": f"{command} {getattr(word, 'name', word)}"}
 
 
 @PARTS.append
 def agent_commands(root: Path) -> Iterator[Item]:
-    """Those of ``trivet-agent`` on a node, by what argparse has of them."""
+    """Yield the commands of ``trivet-agent``, from its argparse parser."""
     parser = importlib.import_module("trivet.node.agent.commands").build_parser()
     yield from _parser(parser, "trivet-agent")
 
 
 def _parser(parser: argparse.ArgumentParser, name: str) -> Iterator[Item]:
     yield {"kind": "command", "name": name, "hidden": False}
-    place = 0
-    for action in parser._actions:  # argparse has no other way to ask.
+    position = 0
+    for action in parser._actions:  # argparse has no public API for this.
         if isinstance(action, argparse._SubParsersAction):
-            for word, inner in sorted(action.choices.items()):
-                yield from _parser(inner, f"{name} {word}")
+            for word, subparser in sorted(action.choices.items()):
+                yield from _parser(subparser, f"{name} {word}")
             continue
         choices = action.choices and "one of " + " ".join(map(str, action.choices))
-        about = {
+        properties = {
             "required": bool(action.required),
             "type": choices or getattr(action.type, "__name__", "text"),
             "default": None if action.default == argparse.SUPPRESS else _default(action.default),
@@ -220,10 +220,10 @@ def _parser(parser: argparse.ArgumentParser, name: str) -> Iterator[Item]:
             "hidden": action.help == argparse.SUPPRESS,
         }
         if not action.option_strings:
-            yield {"kind": "argument", "name": f"{name} {place + 1}", "called": action.dest, **about}
-            place += 1
+            yield {"kind": "argument", "name": f"{name} {position + 1}", "called": action.dest, **properties}
+            position += 1
         for word in action.option_strings:
-            yield {"kind": "option", "name": f"{name} {word}", "flag": action.nargs == 0, **about}
+            yield {"kind": "option", "name": f"{name} {word}", "flag": action.nargs == 0, **properties}
 
 
 # The Python API
@@ -231,11 +231,11 @@ def _parser(parser: argparse.ArgumentParser, name: str) -> Iterator[Item]:
 
 @PARTS.append
 def python_api(root: Path) -> Iterator[Item]:
-    """What the documented modules export, and the members of every class that a caller gets or gives there."""
+    """Yield the exports of the documented modules, and the members of every class that they accept or return."""
     page = root / "docs" / "reference" / "python.md"
-    named = _modules(page.read_text(encoding="utf-8")) if page.exists() else set()
-    waiting: list[tuple[type, bool]] = []
-    for name in sorted(named | set(API)):
+    documented = _modules(page.read_text(encoding="utf-8")) if page.exists() else set()
+    pending: list[tuple[type, bool]] = []
+    for name in sorted(documented | set(API)):
         module = importlib.import_module(name)
         exported = getattr(module, "__all__", None) or [
             key
@@ -247,61 +247,65 @@ def python_api(root: Path) -> Iterator[Item]:
             address = f"{name}.{key}"
             if inspect.isclass(value):
                 yield {"kind": "class", "name": address, "type": _name(value)}
-                waiting.append((value, True))
+                pending.append((value, True))
             elif callable(value):
                 yield {"kind": "function", "name": address, **_signature(value)}
-                waiting += _classes_of(value)
+                pending += _classes_of(value)
             else:
                 yield {"kind": "attribute", "name": address, "type": type(value).__name__}
     seen: dict[type, bool] = {}
-    while waiting:
-        kind, made = waiting.pop()
-        if kind in seen and (seen[kind] or not made):
+    while pending:
+        kind, constructed = pending.pop()
+        if kind in seen and (seen[kind] or not constructed):
             continue
-        seen[kind] = made
-        for item, classes in _members(kind, made):
-            waiting += classes
+        seen[kind] = constructed
+        for item, classes in _members(kind, constructed):
+            pending += classes
             yield item
 
 
 def _modules(text: str) -> set[str]:
-    """Modules that a page names; ``trivet.errors.TrivetError`` is a class of ``trivet.errors``."""
-    found = set()
+    """Return the modules that a page mentions. ``trivet.errors.TrivetError`` counts as ``trivet.errors``."""
+    modules = set()
     for name in re.findall(r"\btrivet(?:\.[A-Za-z_]\w*)+", text):
         while "." in name:
             with contextlib.suppress(ImportError):
                 importlib.import_module(name)
-                found.add(name)
+                modules.add(name)
                 break
             name = name.rpartition(".")[0]
-    return found
+    return modules
 
 
 def _name(kind: type) -> str:
-    """A class by its name and the last part of its module's: `surface-diff` sees by these where one was renamed."""
+    """Return ``module.Class``, with only the last part of the module's name. `compare.py` detects renames by it."""
     if kind.__module__.partition(".")[0] != "trivet":
         return "None" if kind is type(None) else kind.__name__
     return f"{kind.__module__.rpartition('.')[2]}.{kind.__name__}"
 
 
 def _members(kind: type, made: bool) -> Iterator[tuple[Item, list[tuple[type, bool]]]]:
-    """The public members of a class, and the classes that they lead to.
+    """Yield the public members of a class, each with the classes that it references.
 
     Args:
-        made: whether callers make objects of it, and do not only get them.
+        made: whether callers construct instances, rather than only receive them.
     """
     name = _name(kind)
-    own = [base for base in kind.__mro__ if base.__module__.partition(".")[0] == "trivet"]
+    trivet_bases = [base for base in kind.__mro__ if base.__module__.partition(".")[0] == "trivet"]
     if issubclass(kind, enum.Enum):
         for key, member in kind.__members__.items():
             yield {"kind": "attribute", "name": f"{name}.{key}", "value": _default(member.value)}, []
-    elif made and any("__init__" in vars(base) for base in own):
+    elif made and any("__init__" in vars(base) for base in trivet_bases):
         yield {"kind": "method", "name": f"{name}()", **_signature(kind)}, _classes_of(kind.__init__)
     hints = _hints(kind)
-    annotated = {key for base in own for key in inspect.get_annotations(base)}
+    annotated = {key for base in trivet_bases for key in inspect.get_annotations(base)}
     for key in sorted(annotated | set(dir(kind))):
-        home = next((base for base in kind.__mro__ if key in vars(base)), None)
-        if key.startswith("_") or key in getattr(kind, "__members__", {}) or (key not in annotated and home not in own):
+        defined_in = next((base for base in kind.__mro__ if key in vars(base)), None)
+        if (
+            key.startswith("_")
+            or key in getattr(kind, "__members__", {})
+            or (key not in annotated and defined_in not in trivet_bases)
+        ):
             continue
         address = f"{name}.{key}"
         value = inspect.getattr_static(kind, key, None)
@@ -314,10 +318,10 @@ def _members(kind: type, made: bool) -> Iterator[tuple[Item, list[tuple[type, bo
             yield {"kind": "attribute", "name": address, "type": _type_of("return", returned)}, list(classes)
         elif isinstance(value, staticmethod | classmethod | types.FunctionType):
             method = getattr(kind, key)
-            about = _signature(method)
+            signature = _signature(method)
             if isinstance(value, types.FunctionType):
-                about["parameters"] = about["parameters"][1:]
-            yield {"kind": "method", "name": address, **about}, _classes_of(method)
+                signature["parameters"] = signature["parameters"][1:]
+            yield {"kind": "method", "name": address, **signature}, _classes_of(method)
         elif not inspect.isclass(value):
             yield {"kind": "attribute", "name": address, "type": type(value).__name__}, []
 
@@ -330,10 +334,14 @@ def _signature(value: Callable[..., Any]) -> Item:
     hints = _hints(value.__init__ if inspect.isclass(value) else value)
     parameters = []
     for parameter in signature.parameters.values():
-        about = {"name": parameter.name, "takes": parameter.kind.name.lower(), "type": _type_of(parameter.name, hints)}
+        properties = {
+            "name": parameter.name,
+            "takes": parameter.kind.name.lower(),
+            "type": _type_of(parameter.name, hints),
+        }
         if parameter.default is not inspect.Parameter.empty:
-            about["default"] = _default(parameter.default)
-        parameters.append(about)
+            properties["default"] = _default(parameter.default)
+        parameters.append(properties)
     returns = "" if inspect.isclass(value) else _type_of("return", hints)
     return {"parameters": parameters, "returns": returns}
 
@@ -341,7 +349,7 @@ def _signature(value: Callable[..., Any]) -> Item:
 def _hints(value: Any) -> dict[str, Any]:
     try:
         return typing.get_type_hints(value)
-    except Exception:  # A name that only type checkers import: its types are not told then.
+    except Exception:  # A name imported only under TYPE_CHECKING. The types are then omitted.
         return {}
 
 
@@ -350,42 +358,42 @@ def _type_of(name: str, hints: dict[str, Any]) -> str:
 
 
 def _text(hint: Any) -> str:
-    """A type in words, aliases resolved: what a listener takes is seen by them alone."""
+    """Format a type hint with its aliases resolved, which reveals the event types that a listener accepts."""
     if hint is None:
         return "None"
     if isinstance(hint, list):
         return f"[{', '.join(map(_text, hint))}]"
-    inner = typing.get_args(hint)
+    arguments = typing.get_args(hint)
     if typing.get_origin(hint) in (types.UnionType, typing.Union):
-        return " | ".join(map(_text, inner))
-    if inner and not isinstance(hint, typing.TypeVar):
-        outer = typing.get_origin(hint)
-        words = ", ".join("..." if item is ... else _text(item) for item in inner)
-        return f"{getattr(outer, '__name__', outer)}[{words}]"
+        return " | ".join(map(_text, arguments))
+    if arguments and not isinstance(hint, typing.TypeVar):
+        origin = typing.get_origin(hint)
+        joined = ", ".join("..." if item is ... else _text(item) for item in arguments)
+        return f"{getattr(origin, '__name__', origin)}[{joined}]"
     if inspect.isclass(hint):
         return _name(hint)
     return getattr(hint, "__name__", None) or re.sub(r"^typing\.", "", str(hint))
 
 
 def _classes_of(value: Callable[..., Any]) -> list[tuple[type, bool]]:
-    """Classes that a caller gives, and so makes, and those that he gets."""
+    """Return the Trivet classes in a signature, each with whether the caller constructs it."""
     hints = _hints(value)
     returned = hints.pop("return", None)
     return [*(item for hint in hints.values() for item in _classes_in(hint, True)), *_classes_in(returned, False)]
 
 
 def _classes_in(hint: Any, made: bool) -> Iterator[tuple[type, bool]]:
-    inner = typing.get_args(hint)
-    if inspect.isclass(hint) and not inner:
+    arguments = typing.get_args(hint)
+    if inspect.isclass(hint) and not arguments:
         if hint.__module__.partition(".")[0] == "trivet":
             yield hint, made
-    elif inner and isinstance(inner[0], list):
-        # A function that a caller gives gets its arguments.
-        for item in inner[0]:
+    elif arguments and isinstance(arguments[0], list):
+        # For a callback, the roles are reversed: the caller receives the arguments.
+        for item in arguments[0]:
             yield from _classes_in(item, not made)
-        yield from _classes_in(inner[1], made)
+        yield from _classes_in(arguments[1], made)
     else:
-        for item in inner:
+        for item in arguments:
             yield from _classes_in(item, made)
 
 
@@ -394,7 +402,7 @@ def _classes_in(hint: Any, made: bool) -> Iterator[tuple[type, bool]]:
 
 @PARTS.append
 def exit_codes(root: Path) -> Iterator[Item]:
-    """Those of the errors, and those that the reference promises for each command."""
+    """Yield the exit codes of the error classes, and the documented exit codes of each command."""
     for name, kind in vars(importlib.import_module("trivet.errors")).items():
         if inspect.isclass(kind) and hasattr(kind, "exit_code"):
             yield {"kind": "exit code", "name": f"error {name}", "code": kind.exit_code}
@@ -420,10 +428,10 @@ def exit_codes(root: Path) -> Iterator[Item]:
 
 @PARTS.append
 def json_keys(root: Path) -> Iterator[Item]:
-    """Keys that programs find in what ``--json`` prints, read from the source.
+    """Yield the keys that ``--json`` prints, found by parsing the source.
 
-    Under the name of the event where one is told, of the class where one has ``to_dict``, else of the module of
-    commands that prints them. "open" says that there are others, which only a run would tell.
+    Keys are grouped by event, by the class that has ``to_dict``, or else by the CLI module that prints them. "open"
+    means that there are further keys, known only at run time.
     """
     trees = {path: ast.parse(path.read_text("utf-8")) for path in sorted((root / "src" / "trivet").rglob("*.py"))}
     classes = [node for tree in trees.values() for node in ast.walk(tree) if isinstance(node, ast.ClassDef)]
@@ -443,17 +451,19 @@ def _printed(name: str, keys: Iterable[str], is_open: bool) -> Item:
 
 
 def _keys_of_class(node: ast.ClassDef, by_name: dict[str, ast.ClassDef]) -> Iterator[Item]:
-    family = [node]
-    while bases := [by_name[base.id] for base in family[-1].bases if isinstance(base, ast.Name) and base.id in by_name]:
-        if bases[0] in family:
+    hierarchy = [node]
+    while bases := [
+        by_name[base.id] for base in hierarchy[-1].bases if isinstance(base, ast.Name) and base.id in by_name
+    ]:
+        if bases[0] in hierarchy:
             break
-        family.append(bases[0])
-    body = [item for one in family for item in one.body]
+        hierarchy.append(bases[0])
+    body = [item for ancestor in hierarchy for item in ancestor.body]
     method = next((item for item in body if getattr(item, "name", "") in ("to_dict", "to_json")), None)
     if method is None:
         return
     keys = set(_keys(method))
-    # Its own before those of its bases, so that they win.
+    # The class's own fields override those of its bases.
     annotated = [item for item in reversed(body) if isinstance(item, ast.AnnAssign)]
     fields = {item.target.id: item for item in annotated if isinstance(item.target, ast.Name)}
     kind = fields["kind"].value if "kind" in fields else None
@@ -465,9 +475,9 @@ def _keys_of_class(node: ast.ClassDef, by_name: dict[str, ast.ClassDef]) -> Iter
 
 def _keys_printed(call: ast.Call, module: str) -> Iterator[Item]:
     if _called(call) == "event" and call.args and isinstance(call.args[0], ast.Constant):
-        keys = {"event", "at", *(word.arg for word in call.keywords if word.arg)}
-        rest = any(word.arg is None for word in call.keywords)
-        yield _printed(f"event {call.args[0].value!s}", keys, rest)
+        keys = {"event", "at", *(keyword.arg for keyword in call.keywords if keyword.arg)}
+        has_unpacking = any(keyword.arg is None for keyword in call.keywords)
+        yield _printed(f"event {call.args[0].value!s}", keys, has_unpacking)
     elif _called(call) == "data":
         yield _printed(f"commands of {module}", _keys(call), _is_open(call))
 
@@ -490,8 +500,8 @@ def _keys(node: ast.AST) -> Iterator[str]:
 
 
 def _is_open(node: ast.AST) -> bool:
-    """Whether a dictionary takes in another one that is not made of the fields of its own class."""
-    taken_in = [
+    """Return whether a dictionary unpacks another one whose keys are not the fields of its own class."""
+    unpacked = [
         value
         for inner in ast.walk(node)
         if isinstance(inner, ast.Dict)
@@ -502,7 +512,7 @@ def _is_open(node: ast.AST) -> bool:
         not isinstance(value.value, ast.Name)
         if isinstance(value, ast.DictComp)
         else not (isinstance(value, ast.Call) and _called(value) == "asdict")
-        for value in taken_in
+        for value in unpacked
     )
 
 
@@ -511,26 +521,26 @@ def _is_open(node: ast.AST) -> bool:
 
 @PARTS.append
 def roles(root: Path) -> Iterator[Item]:
-    """Every role with its entry points, and its variables with type and default."""
+    """Yield every role with its entry points, and its variables with their types and defaults."""
     import yaml
 
-    for folder in sorted(path for path in (root / "roles").iterdir() if path.is_dir()):
-        specification = next(folder.glob("meta/argument_specs.y*ml"), None)
+    for directory in sorted(path for path in (root / "roles").iterdir() if path.is_dir()):
+        specification = next(directory.glob("meta/argument_specs.y*ml"), None)
         entries = (yaml.safe_load(specification.read_text("utf-8")) or {}) if specification else {}
         entries = entries.get("argument_specs", {})
-        yield {"kind": "role", "name": folder.name, "entries": _verbs(root, folder)}
+        yield {"kind": "role", "name": directory.name, "entries": _verbs(root, directory)}
         defaults: dict[str, Any] = {}
-        for path in sorted(folder.glob("defaults/**/*.y*ml")):
+        for path in sorted(directory.glob("defaults/**/*.y*ml")):
             defaults |= yaml.safe_load(path.read_text("utf-8")) or {}
-        known: dict[str, Item] = {name: {} for name in defaults}
+        options: dict[str, Item] = {name: {} for name in defaults}
         for entry in entries.values():
             for name, option in (entry.get("options") or {}).items():
-                known[name] = option
-        for name, option in known.items():
+                options[name] = option
+        for name, option in options.items():
             yield {
                 "kind": "role variable",
                 "name": name,
-                "role": folder.name,
+                "role": directory.name,
                 "type": option.get("type", "str"),
                 "choices": option.get("choices"),
                 "required": bool(option.get("required")) and name not in defaults,
@@ -539,35 +549,35 @@ def roles(root: Path) -> Iterator[Item]:
 
 
 def _verbs(root: Path, role: Path) -> list[str]:
-    """What a play may name by ``tasks_from``: what the page of the role says; without one, all that it has."""
+    """Return the task files that a role's page lists for ``tasks_from``, or all of them if it lists none."""
     page = root / "docs" / "roles" / f"{role.name}.md"
     text = page.read_text(encoding="utf-8") if page.exists() else ""
-    told = [line for line in text.splitlines() if "tasks_from" in line]
-    known = {path.stem for path in role.glob("tasks/*.yml")}
-    return sorted(known & set(re.findall(r"\w+", " ".join(told))) or known)
+    lines = [line for line in text.splitlines() if "tasks_from" in line]
+    task_files = {path.stem for path in role.glob("tasks/*.yml")}
+    return sorted(task_files & set(re.findall(r"\w+", " ".join(lines))) or task_files)
 
 
 @PARTS.append
 def settings(root: Path) -> Iterator[Item]:
-    """Settings of the services that an inventory may have."""
+    """Yield the service settings that an inventory may set."""
     try:
         registry = _import("trivet.node.specs.registry")
     except ModuleNotFoundError:
         return
-    standard = registry.settings_of(registry.terms_of({}))
-    for name, term in registry.SETTINGS.items():
+    defaults = registry.settings_of(registry.terms_of({}))
+    for name, setting in registry.SETTINGS.items():
         yield {
             "kind": "setting",
             "name": name,
-            "type": type(term).__name__,
-            "takes": getattr(term, "pattern", None),
-            "default": _default(standard[name]),
+            "type": type(setting).__name__,
+            "takes": getattr(setting, "pattern", None),
+            "default": _default(defaults[name]),
         }
 
 
 @PARTS.append
 def inner_keys(root: Path) -> Iterator[Item]:
-    """Keys that people write into dictionaries of the inventory, and into the files of a project."""
+    """Yield the keys of the inventory's dictionary variables and of the project files."""
     page = root / "docs" / "reference" / "application.md"
     for line in page.read_text(encoding="utf-8").splitlines() if page.exists() else ():
         if line.startswith("| `"):
@@ -585,21 +595,21 @@ def inner_keys(root: Path) -> Iterator[Item]:
 
 @PARTS.append
 def variables(root: Path) -> Iterator[Item]:
-    """Names ``trivet_*`` and ``TRIVET_*`` that the code has, and whether a page for callers has them."""
-    # Not in a path or a word of its own: /var/lib/trivet_x, trivet_x.py, trivet_x(.
+    """Yield the ``trivet_*`` and ``TRIVET_*`` names in the code, and whether the user documentation mentions each."""
+    # Skip paths, file names and function calls: /var/lib/trivet_x, trivet_x.py, trivet_x(.
     pattern = re.compile(r"(?<![\w/.-])(trivet_[a-z0-9_]*[a-z0-9]|TRIVET_[A-Z0-9_]*[A-Z0-9])(?![\w(/-]|\.py)")
-    written = set(pattern.findall(_all_text(root, ("docs", "inventories", "README.md"))))
+    documented = set(pattern.findall(_all_text(root, ("docs", "inventories", "README.md"))))
     for name in sorted(set(pattern.findall(_all_text(root, CODE)))):
         kind = "environment variable" if name.isupper() else "inventory variable"
-        yield {"kind": kind, "name": name, "documented": name in written}
+        yield {"kind": kind, "name": name, "documented": name in documented}
 
 
 def _all_text(root: Path, parts: tuple[str, ...]) -> str:
     texts = []
     for part in parts:
         for path in [root / part] if (root / part).is_file() else sorted((root / part).rglob("*")):
-            inside = path.relative_to(root).parts
-            if path.is_file() and not path.is_symlink() and not (inside[0] == "docs" and inside[1] in UNWRITTEN):
+            segments = path.relative_to(root).parts
+            if path.is_file() and not path.is_symlink() and not (segments[0] == "docs" and segments[1] in UNWRITTEN):
                 with contextlib.suppress(UnicodeDecodeError):
                     texts.append(path.read_text(encoding="utf-8"))
     return "\n".join(texts)
@@ -607,7 +617,7 @@ def _all_text(root: Path, parts: tuple[str, ...]) -> str:
 
 @PARTS.append
 def files(root: Path) -> Iterator[Item]:
-    """Playbooks and plugins, which plays of others name."""
+    """Yield the playbooks and plugins, which users' plays may reference."""
     for path in sorted((root / "playbooks").rglob("*.yml")):
         name = path.relative_to(root)
         if not {"tasks", "templates", "vars"} & set(name.parts):
@@ -619,7 +629,7 @@ def files(root: Path) -> Iterator[Item]:
 
 
 def _plugin_options(path: Path) -> Item:
-    """The options that a plugin documents, each with its type, and whether it has to be given."""
+    """Return the documented options of a plugin, each with its type and whether it is required."""
     import yaml
 
     for node in ast.parse(path.read_text(encoding="utf-8")).body:

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What ``bin/test`` does before and after a part."""
+"""Helpers that ``bin/test`` runs before and after a test part."""

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Saves the logs of the labs in TRIVET_TEST_LABS below TRIVET_TEST_LOGS. ``bin/test`` sets both.
+"""Save the logs of the labs in TRIVET_TEST_LABS to TRIVET_TEST_LOGS. ``bin/test`` sets both variables.
 
-As a pytest plugin it runs when a test fails, before a fixture can remove the lab. As a program it runs when a part has
-failed or was interrupted.
+As a pytest plugin, this runs when a test fails, before a fixture can remove the lab. As a script, it runs after a test
+part fails or is interrupted.
 """
 
 from __future__ import annotations
@@ -27,28 +27,30 @@ COMMAND = (
 
 
 def save(name: str) -> None:
-    """Write one file for each running machine into a folder of this name."""
+    """Write one log file per running machine into the subdirectory ``name``."""
     if not (labs := os.environ.get("TRIVET_TEST_LABS", "").split()):
         return
-    folder = Path(os.environ["TRIVET_TEST_LOGS"], re.sub(r"[^\w.-]+", "-", name)[:120])
+    directory = Path(os.environ["TRIVET_TEST_LOGS"], re.sub(r"[^\w.-]+", "-", name)[:120])
     try:
         machines = [
-            item.name for item in instances.list_instances().values() if item.grid in labs and item.state == "Running"
+            instance.name
+            for instance in instances.list_instances().values()
+            if instance.grid in labs and instance.state == "Running"
         ]
     except TrivetError as error:
         print(f"cannot save the logs of {', '.join(labs)}: {error}")
         return
     for machine in machines:
-        folder.mkdir(parents=True, exist_ok=True)
-        with (folder / f"{machine}.log").open("wb") as file, suppress(subprocess.TimeoutExpired):
+        directory.mkdir(parents=True, exist_ok=True)
+        with (directory / f"{machine}.log").open("wb") as file, suppress(subprocess.TimeoutExpired):
             command = ["incus", "exec", machine, "--", "sh", "-c", COMMAND]
             subprocess.run(command, stdin=subprocess.DEVNULL, stdout=file, stderr=file, timeout=TIMEOUT_SECONDS)
     if machines:
-        print(f"\nsaved the logs of {', '.join(machines)} in {folder}")
+        print(f"\nsaved the logs of {', '.join(machines)} in {directory}")
 
 
 def pytest_exception_interact(node: pytest.Item | pytest.Collector) -> None:
-    """Save the logs after each of the first failed tests."""
+    """Save the logs after a failed test, up to ``MAX_FAILED_TESTS`` times."""
     if node.session.testsfailed <= MAX_FAILED_TESTS:
         save(node.name)
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The latest result of each long test piece, and which piece to run next.
+"""Record the latest result of each piece of the long tests, and choose the piece to run next.
 
-``bin/test`` runs it from the repository's root. It takes one line for each piece on standard input: name and folder.
+``bin/test`` runs this from the repository root. Standard input has one line per piece: its name and test directory.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ TEST_FILES = "*/test_*.py"
 
 @dataclass(frozen=True)
 class Result:
-    """One line of the record."""
+    """One row of tests/results.tsv."""
 
     piece: str
     commit: str
@@ -37,7 +37,7 @@ class Result:
 
 
 class State(IntEnum):
-    """Of a piece, in the order in which pieces run."""
+    """State of a test piece. Pieces with lower values run first."""
 
     FAILED = 0
     TESTS_CHANGED = 1
@@ -47,18 +47,18 @@ class State(IntEnum):
 
 
 def git(*arguments: str) -> str:
-    """The output of a Git command."""
+    """Run a Git command and return its output."""
     return subprocess.run(["git", *arguments], check=True, capture_output=True, text=True).stdout.strip()
 
 
 def read() -> dict[str, Result]:
-    """The record, by piece."""
+    """Return the recorded results by piece."""
     with FILE.open(encoding="utf-8", newline="") as file:
         return {row["piece"]: Result(**row) for row in csv.DictReader(file, delimiter="\t")}
 
 
 def record(result: Result) -> None:
-    """Replace a piece's line."""
+    """Save a result, replacing the piece's previous one."""
     rows = sorted(astuple(item) for item in (read() | {result.piece: result}).values())
     lines = ["\t".join(row) + "\n" for row in [tuple(field.name for field in fields(Result)), *rows]]
     staged = FILE.with_suffix(".new")
@@ -68,7 +68,7 @@ def record(result: Result) -> None:
 
 @cache
 def changed_since(commit: str) -> list[str] | None:
-    """The files of the working tree that differ from a commit; None if this clone lacks the commit."""
+    """Return the working tree's files that differ from a commit, or None if this clone lacks the commit."""
     try:
         tracked = git("diff", "--name-only", "--no-renames", "-z", commit, "--")
     except subprocess.CalledProcessError:
@@ -79,14 +79,14 @@ def changed_since(commit: str) -> list[str] | None:
 
 
 def covers(folder: str, path: str) -> bool:
-    """Whether a file can change the result of the tests in a folder: all of the product can, and other tests cannot."""
+    """Return whether a file can affect the tests in a directory. Product code can; other tests cannot."""
     if any(fnmatch(path, pattern) for pattern in (f"{folder}/*.py", *COVERED_BY_ALL)):
         return True
     return not any(fnmatch(path, pattern) for pattern in (TEST_FILES, *NEVER_COVERED))
 
 
 def state(result: Result | None, folder: str) -> State:
-    """Compare a result with the working tree."""
+    """Return the state of a piece, given its last result and the changes since then."""
     if result is None:
         return State.NOT_RUN
     if result.result != PASSED:
@@ -100,14 +100,14 @@ def state(result: Result | None, folder: str) -> State:
 
 
 def by_urgency(folders: Mapping[str, str]) -> list[tuple[str, State]]:
-    """The pieces by state, then the oldest first."""
+    """Return the pieces sorted by state, then by oldest result."""
     results = read()
     states = [(piece, state(results.get(piece), folder)) for piece, folder in folders.items()]
     return sorted(states, key=lambda item: (item[1], results[item[0]].finished if item[0] in results else ""))
 
 
 def print_status(folders: Mapping[str, str]) -> bool:
-    """Print the record. Return whether every piece has passed."""
+    """Print the recorded results, and return whether every piece has passed."""
     results = {piece: result for piece, result in read().items() if piece in folders}
     for piece, folder in folders.items():
         if (result := results.get(piece)) is None:
@@ -124,7 +124,7 @@ def print_status(folders: Mapping[str, str]) -> bool:
 
 
 def tested_commit(folder: str) -> str:
-    """HEAD; empty if the tests of a folder would run with uncommitted changes, or outside a Git clone."""
+    """Return the hash of HEAD, or an empty string if uncommitted changes affect the tests or this is not a clone."""
     changed = changed_since("HEAD")
     if changed is None or any(covers(folder, path) for path in changed):
         return ""
@@ -143,20 +143,20 @@ def main() -> int:
     recording.add_argument("commit")
     recording.add_argument("result", choices=(PASSED, FAILED))
     recording.add_argument("seconds")
-    given = parser.parse_args()
-    folders = dict(line.split() for line in sys.stdin)
-    match given.command:
+    args = parser.parse_args()
+    directories = dict(line.split() for line in sys.stdin)
+    match args.command:
         case "status":
-            return 0 if print_status(folders) else 1
+            return 0 if print_status(directories) else 1
         case "next":
-            print(by_urgency(folders)[0][0])
+            print(by_urgency(directories)[0][0])
         case "stale":
-            print(*(piece for piece, found in by_urgency(folders) if found is not State.CURRENT))
+            print(*(piece for piece, piece_state in by_urgency(directories) if piece_state is not State.CURRENT))
         case "commit":
-            print(tested_commit(folders[given.piece]))
+            print(tested_commit(directories[args.piece]))
         case "record":
             finished = datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-            record(Result(given.piece, given.commit, given.result, given.seconds, finished))
+            record(Result(args.piece, args.commit, args.result, args.seconds, finished))
     return 0
 
 

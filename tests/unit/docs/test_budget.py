@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A page stays short enough to be read. What bin/docs writes does not count."""
+"""Pages stay within a word limit. Generated text does not count."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ PAGES = sorted({*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), *ROOT.glob("role
 
 
 def words_by_hand(text: str) -> int:
-    """Counted as by ``wc -w``."""
+    """Count the words outside generated blocks, as ``wc -w`` does."""
     return 0 if text.startswith("<!-- Written by bin/docs") else len(MARK.sub("", text).split())
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
-def test_a_page_keeps_its_budget(page: Path) -> None:
+def test_page_is_within_its_word_limit(page: Path) -> None:
     words = words_by_hand(page.read_text(encoding="utf-8"))
     assert words <= BUDGET, "cut the page, or split it by topic"
 

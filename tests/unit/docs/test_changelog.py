@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Fragments have the form that antsibull-changelog takes; every release of changelog.yaml is in CHANGELOG.md."""
+"""Fragments are valid for antsibull-changelog, and CHANGELOG.md has every release of changelog.yaml."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A figure says how it was made, shows a missed goal, and is replaced by a new run."""
+"""Measurements record their method, show missed goals, and are updated from new runs."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ RESIZE = {
 
 @pytest.fixture
 def runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """An empty folder of results, beside a copy of the figures."""
+    """Return an empty results directory, and use a copy of docs/figures.json."""
     monkeypatch.setattr(figures, "FILE", Path(shutil.copy(figures.FILE, tmp_path)))
     (tmp_path / "runs").mkdir()
     return tmp_path / "runs"
@@ -50,7 +50,7 @@ def test_published_figures_come_from_a_known_commit() -> None:
     assert all(figure["debian"] and figure["commit"] and "dirty" not in figure["commit"] for figure in published)
 
 
-def test_the_newest_run_replaces_a_figure_and_no_other(runs: Path) -> None:
+def test_newest_run_updates_only_its_own_figure(runs: Path) -> None:
     before = figures.read()
     leave(runs, "converge", {"ratio": 9})
     leave(runs, "converge", {"ratio": 1.5, "packages": 33})
@@ -59,7 +59,7 @@ def test_the_newest_run_replaces_a_figure_and_no_other(runs: Path) -> None:
     assert figures.read() == before | {"converge.ratio": fresh}
 
 
-def test_three_resizes_at_the_rate_count_together_and_a_missed_goal_shows(runs: Path) -> None:
+def test_combines_three_resizes_and_shows_a_missed_goal(runs: Path) -> None:
     for found in (RESIZE, RESIZE, RESIZE | {"rate_per_second": 5}):
         leave(runs, "change", found)
     assert figures.take(runs, "13") == []

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every link of a page, and every page that code or configuration names, is there."""
+"""Links in pages, and page references in code and configuration, point to existing files."""
 
 import re
 from collections.abc import Iterator
@@ -12,7 +12,7 @@ PAGES = sorted(
     [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), *ROOT.glob("roles/*/README.md"), *ROOT.glob("demo/**/*.md")]
 )
 STORED = ROOT / "tests" / "stored"
-"""What earlier versions wrote names the pages of their time."""
+"""Files stored by earlier versions may refer to pages that no longer exist."""
 CODE = ("src", "roles", "playbooks", "plugins", "inventories", "molecule", "benchmarks", "tests", "bin")
 NAMED_PAGE = re.compile(r"\bdocs/[\w./-]+?\.md(?:#[\w-]+)?")
 LINK = re.compile(r"\]\(([^)\s]+)\)")
@@ -20,7 +20,7 @@ HEADING = re.compile(r"^#+ (.*)$")
 
 
 def lines(page: Path) -> Iterator[str]:
-    """The lines of a page that are no code block."""
+    """Yield the lines of a page outside code blocks."""
     fenced = False
     for line in page.read_text(encoding="utf-8").splitlines():
         if line.lstrip().startswith("```"):
@@ -30,7 +30,7 @@ def lines(page: Path) -> Iterator[str]:
 
 
 def anchors(page: Path) -> set[str]:
-    """The anchors that GitHub gives to the headings of a page."""
+    """Return the anchors that GitHub generates for a page's headings."""
     found: set[str] = set()
     for heading in (match[1] for line in lines(page) if (match := HEADING.match(line))):
         text = re.sub(r"\[([^\]]*)\]\([^)]*\)", r"\1", heading).strip().lower()
@@ -41,7 +41,7 @@ def anchors(page: Path) -> set[str]:
 
 
 def broken(page: Path, target: str) -> bool:
-    """Whether a link of a page leads nowhere in this repository."""
+    """Return whether a link's target is missing from this repository."""
     if re.match(r"[a-z]+:", target):
         return False
     path, _, anchor = target.partition("#")
@@ -52,14 +52,14 @@ def broken(page: Path, target: str) -> bool:
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
-def test_every_link_of_a_page_leads_somewhere(page: Path) -> None:
-    # Inline code is no link: `list[str](x)`.
+def test_page_has_no_broken_links(page: Path) -> None:
+    # Skip inline code that looks like a link: `list[str](x)`.
     links = [target for line in lines(page) for target in LINK.findall(re.sub(r"`[^`]*`", "", line))]
     assert [target for target in links if broken(page, target)] == []
 
 
 @pytest.mark.parametrize("folder", CODE)
-def test_every_page_that_code_names_is_there(folder: str) -> None:
+def test_pages_referenced_in_code_exist(folder: str) -> None:
     wrong = []
     for path in sorted((ROOT / folder).rglob("*")):
         if not path.is_file() or path.is_symlink() or path.suffix == ".pyc" or path.is_relative_to(STORED):
@@ -70,7 +70,7 @@ def test_every_page_that_code_names_is_there(folder: str) -> None:
     assert wrong == []
 
 
-def test_every_page_of_the_documents_is_linked() -> None:
+def test_every_docs_page_is_linked() -> None:
     linked = {
         (page.parent / target.partition("#")[0]).resolve()
         for page in PAGES

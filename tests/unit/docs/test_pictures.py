@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A picture is drawn from its source: whole, inside its frame, and readable by an XML parser."""
+"""Pictures render as complete, well-formed SVG that fits the canvas."""
 
 from __future__ import annotations
 
@@ -35,13 +35,13 @@ def test_boxes_texts_and_arrows_are_drawn() -> None:
 
 
 @pytest.mark.parametrize("place", ["c.left", "a.middle"])
-def test_an_arrow_that_leads_nowhere_is_an_error(place: str) -> None:
+def test_rejects_an_arrow_with_an_invalid_endpoint(place: str) -> None:
     with pytest.raises(KeyError):
         pictures.drawn(source(arrows=[{"from": "a.right", "to": place}]), "a.yml")
 
 
 @pytest.mark.parametrize("path", SOURCES, ids=lambda path: path.name)
-def test_every_box_is_inside_of_its_picture(path: Any) -> None:
+def test_every_box_fits_the_canvas(path: Any) -> None:
     found = yaml.safe_load(path.read_text())
     width, height = found["size"]
     for box in found["boxes"]:
@@ -50,7 +50,7 @@ def test_every_box_is_inside_of_its_picture(path: Any) -> None:
     assert len({box["id"] for box in found["boxes"]}) == len(found["boxes"])
 
 
-def test_the_picture_of_the_packages_shows_the_layers_that_are_checked() -> None:
+def test_package_diagram_matches_the_import_layers() -> None:
     contracts = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["importlinter"]["contracts"]
     layers = {item["containers"][0]: item["layers"] for item in contracts if item["type"] == "layers"}
     drawn = yaml.safe_load((ROOT / pictures.FOLDER / "house.yml").read_text())["boxes"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Commands that pages tell you to type are taken, and messages that they quote are the code's."""
+"""The CLI accepts the commands in the docs, and quoted messages exist in the code."""
 
 from __future__ import annotations
 
@@ -28,19 +28,19 @@ def parse(line: str) -> None:
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
-def test_every_command_of_a_code_block_is_taken(page: Path) -> None:
+def test_commands_in_code_blocks_parse(page: Path) -> None:
     for line in re.findall(r"(?m)^trivet (.+)", page.read_text().replace("\\\n", "")):
         parse(line)
 
 
-def test_every_counterpart_of_a_command_of_magento_cloud_is_taken() -> None:
+def test_equivalents_of_magento_cloud_commands_parse() -> None:
     lines = re.findall(r"`trivet ([^`\n]+)", (ROOT / "docs/how-to/move-in.md").read_text())
     assert len(lines) > 30
     for line in lines:
         parse(line)
 
 
-def test_every_message_to_look_up_is_in_the_code() -> None:
+def test_documented_messages_exist_in_the_code() -> None:
     source = "".join(path.read_text() for path in ROOT.glob("src/**/*.py"))
     messages = re.findall(r"\*([^*\n]+)\*", (ROOT / "docs/how-to/messages.md").read_text())
     assert messages

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pages and blocks that bin/docs writes are what it would write now."""
+"""The pages and blocks that bin/docs generates are up to date."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from pages import blocks, commands
 ROOT = Path(__file__).resolve().parents[3]
 
 
-def test_what_bin_docs_writes_is_up_to_date() -> None:
+def test_generated_pages_are_up_to_date() -> None:
     completed = subprocess.run(
         [sys.executable, str(ROOT / "bin" / "docs"), "--check"], capture_output=True, text=True, check=False
     )
@@ -25,7 +25,7 @@ def test_every_role_has_a_page() -> None:
     assert {path.stem for path in (ROOT / "docs" / "roles").glob("*.md")} - {"README"} == roles
 
 
-def test_every_command_is_on_the_page_of_commands() -> None:
+def test_command_reference_lists_every_command() -> None:
     text = commands.pages()[commands.PATH]
     for command in ("trivet converge", "trivet lab up", "trivet rollout resume", "trivet test chaos"):
         assert f"\n## {command}\n" in text
@@ -38,7 +38,7 @@ def test_every_role_readme_has_an_example_play() -> None:
         assert f"roles: [trivet.commerce.{defaults.parent.name}]" in (defaults.parent / "README.md").read_text()
 
 
-def test_a_block_in_a_sentence_and_one_that_is_a_table_are_filled() -> None:
+def test_fills_inline_and_table_blocks() -> None:
     text = "It took <!-- bin/docs: seconds x -->old<!-- end --> s.\n<!-- bin/docs: table -->\nold\n<!-- end -->\n"
     made = blocks.filled(text, "page.md", {"seconds": lambda what: f"9 {what}", "table": lambda: "a\nb"})
     assert made == (
@@ -47,6 +47,6 @@ def test_a_block_in_a_sentence_and_one_that_is_a_table_are_filled() -> None:
     assert blocks.filled(made, "page.md", {"seconds": lambda what: f"9 {what}", "table": lambda: "a\nb"}) == made
 
 
-def test_a_mark_that_nobody_fills_is_an_error() -> None:
+def test_rejects_an_unknown_block() -> None:
     with pytest.raises(blocks.UnknownBlock, match=r"page\.md: nothing"):
         blocks.filled("<!-- bin/docs: nothing --><!-- end -->", "page.md", {})

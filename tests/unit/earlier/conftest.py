@@ -15,7 +15,7 @@ from trivet.node.services.application import releases
 
 @pytest.fixture
 def stored(request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """The files that ``@opens`` names, from the commit in the module's name. The clock shows when they were written."""
+    """Copy the files named by ``@opens`` from the module's commit, and set the clock to when they were written."""
     source, copy = STORED / request.path.stem.removeprefix("test_"), tmp_path / "stored"
     for path in matching(source, *request.function.opens):
         (copy / path.relative_to(source)).parent.mkdir(parents=True, exist_ok=True)

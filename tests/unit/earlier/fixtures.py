@@ -27,7 +27,7 @@ def opens(*patterns: str) -> Callable[[Test], Test]:
 
 
 def matching(folder: Path, *patterns: str) -> set[Path]:
-    """Return the files that match glob patterns, including those inside matching folders."""
+    """Return the files that match glob patterns, including those inside matching directories."""
     matches = [path for pattern in patterns for path in folder.glob(pattern)]
     return {path for match in matches for path in (match, *match.rglob("*")) if path.is_file()}
 

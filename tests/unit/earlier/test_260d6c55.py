@@ -89,7 +89,7 @@ def node(stored: Path) -> NodeConfig:
 
 
 @opens("shop", "config")
-def test_inventory_of_own_machines(stored, caplog) -> None:
+def test_inventory_of_self_managed_machines(stored, caplog) -> None:
     environment = load_environment(str(stored / "shop"))
     check_secrets(environment)
     assert [item.address for item in environment.nodes] == ["192.0.2.11", "192.0.2.12", "192.0.2.13"]
@@ -105,7 +105,7 @@ def test_inventory_of_own_machines(stored, caplog) -> None:
 
 
 @opens("rented", "config")
-def test_inventory_of_hetzner(stored, monkeypatch) -> None:
+def test_hetzner_inventory(stored, monkeypatch) -> None:
     monkeypatch.setenv("HCLOUD_ENDPOINT", "http://127.0.0.1")
     environment, folder = load_environment(str(stored / "rented")), hetzner.InventoryFiles(stored / "rented")
     settings = HetznerSettings.of(environment)
@@ -248,7 +248,7 @@ def test_release(stored) -> None:
 
 
 @opens(*INSTANCE, "shop", "config", "grid/releases")
-def test_instance_and_its_redeploy_have_the_same_folders_and_passwords(stored) -> None:
+def test_instance_and_its_redeploy_have_the_same_directories_and_passwords(stored) -> None:
     served = releases.Store(node(stored)).recorded()
     assert is_whole(served, stored / "volume/.trivet/instances" / f"{served.name}.json")
     environment, source = load_environment(str(stored / "shop")), Source.built(served.release)
@@ -260,7 +260,7 @@ def test_instance_and_its_redeploy_have_the_same_folders_and_passwords(stored) -
 
 
 @opens(*INSTANCE, "grid/releases/*/archive.tar.zst", "database/trivet_setup.sql")
-def test_release_archive_unpacks_and_fits_the_setup_row(stored, tmp_path, monkeypatch) -> None:
+def test_release_archive_unpacks_and_matches_the_setup_row(stored, tmp_path, monkeypatch) -> None:
     volume = releases.Store(node(stored))
     served = volume.recorded()
     with (stored / "grid/releases" / served.release / "archive.tar.zst").open("rb") as archive:
@@ -348,7 +348,7 @@ def test_lease_flags_and_events(stored) -> None:
 
 
 @opens("volume/write-mark", "node/rabbitmq")
-def test_marks_of_the_volume_and_of_rabbitmq(stored) -> None:
+def test_volume_and_rabbitmq_markers(stored) -> None:
     assert read_mark(stored / "volume/write-mark") == NOW
     assert rabbitmq.Member("shop-1", [], stored / "node/rabbitmq").marked
 
@@ -361,7 +361,7 @@ def test_cron_state(stored) -> None:
 
 
 @opens("node/run")
-def test_state_that_outlasts_an_update_of_the_agent(stored, monkeypatch) -> None:
+def test_state_that_survives_an_agent_update(stored, monkeypatch) -> None:
     run = stored / "node/run"
     assert is_whole(heal.load_incidents(run / "heal-memory.json"), run / "heal-memory.json")
     release = gateway.read_switchover_flags(run / "handover.json")["releases"]["192.0.2.21"]
@@ -378,7 +378,7 @@ def test_state_that_outlasts_an_update_of_the_agent(stored, monkeypatch) -> None
 
 
 @opens("restic-snapshots.json", "node/backup/known", "node/backup.json")
-def test_backup_store(stored, monkeypatch) -> None:
+def test_backup_repository(stored, monkeypatch) -> None:
     def restic(argv):
         snapshots = data(stored / "restic-snapshots.json")
         if argv[0] == "list":
@@ -396,7 +396,7 @@ def test_backup_store(stored, monkeypatch) -> None:
 
 
 @opens("node/node.json", "node/backup.json", "volume/.trivet/backup")
-def test_backup_notes(stored, monkeypatch) -> None:
+def test_backup_shared_state(stored, monkeypatch) -> None:
     monkeypatch.setattr(backup_collect, "load", lambda: backup_settings.load(stored / "node/backup.json"))
     monkeypatch.setattr(backup_collect, "flags", dict)
     facts, notes = backup_collect.collect(node(stored), Deadline(60)), BackupState(node(stored))

@@ -29,7 +29,7 @@ ENCRYPTION_KEY = "eb661493a4604b31d60f06ff9c6e617c"
 
 
 @opens("shop", "config")
-def test_secrets_of_the_backup_store(stored) -> None:
+def test_backup_repository_secrets(stored) -> None:
     shutil.copytree(STORED / "260d6c55/rented", stored / "shop", dirs_exist_ok=True)
     variables = load_environment(str(stored / "shop")).variables
     assert variables["backup_repository"] == f"rest:https://anna:{SECRET}@backup.example/"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An inventory, a play and a program that were written for 7ef5897 work, or are told the new name."""
+"""Inventories, plays and programs written for 7ef5897 still work, or get a message with the new name."""
 
 from __future__ import annotations
 
@@ -47,13 +47,13 @@ def inventory(tmp_path: Path) -> Path:
     return folder
 
 
-def test_the_table_has_every_variable_that_roles_have_lost() -> None:
-    today = {name for path in ROLES.glob("*/defaults/main.yml") for name in yaml.safe_load(path.read_text())}
-    lost = set((EARLIER / "role-variables.txt").read_text().split()) - today
-    assert lost <= deprecated.VARIABLES
-    assert not today & deprecated.VARIABLES
+def test_every_removed_role_variable_is_listed_as_deprecated() -> None:
+    current = {name for path in ROLES.glob("*/defaults/main.yml") for name in yaml.safe_load(path.read_text())}
+    removed = set((EARLIER / "role-variables.txt").read_text().split()) - current
+    assert removed <= deprecated.VARIABLES
+    assert not current & deprecated.VARIABLES
     successors = {name.partition(".")[0] for name in (deprecated.RENAMED | deprecated.MERGED).values()}
-    assert successors <= today | names.TOPOLOGY_VARIABLES
+    assert successors <= current | names.TOPOLOGY_VARIABLES
 
 
 def test_an_inventory_keeps_its_values(inventory: Path, caplog: pytest.LogCaptureFixture) -> None:
@@ -67,24 +67,26 @@ def test_an_inventory_keeps_its_values(inventory: Path, caplog: pytest.LogCaptur
 
 
 @pytest.mark.parametrize(("file", "head", "row"), [("all.yml", "---", "{}: 1"), ("hosts", "[all:vars]", "{}=1")])
-def test_every_former_name_is_told_and_none_is_refused_as_a_slip(
+def test_deprecated_variables_warn_and_are_not_rejected_as_typos(
     tmp_path: Path, caplog: pytest.LogCaptureFixture, file: str, head: str, row: str
 ) -> None:
-    given = sorted(deprecated.VARIABLES)
-    (tmp_path / file).write_text("\n".join([head, *map(row.format, given)]))
-    sources.check_sources(tmp_path, given)
-    told = [f"warning: {tmp_path / file}, line {line}: {deprecated.fate(name)}" for line, name in enumerate(given, 2)]
-    assert caplog.messages == told
+    variables = sorted(deprecated.VARIABLES)
+    (tmp_path / file).write_text("\n".join([head, *map(row.format, variables)]))
+    sources.check_sources(tmp_path, variables)
+    expected = [
+        f"warning: {tmp_path / file}, line {line}: {deprecated.fate(name)}" for line, name in enumerate(variables, 2)
+    ]
+    assert caplog.messages == expected
 
 
-def test_the_operators_own_vars_plugins_stay(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_keeps_user_configured_vars_plugins(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("ANSIBLE_VARS_ENABLED", "host_group_vars,community.sops.sops")
     assert ansible_environment()["ANSIBLE_VARS_ENABLED"].startswith("host_group_vars,community.sops.sops,")
 
 
-def test_a_play_has_its_roles_and_values(inventory: Path, tmp_path: Path) -> None:
+def test_play_can_use_deprecated_roles_and_variables(inventory: Path, tmp_path: Path) -> None:
     (tmp_path / "play.yml").write_text(PLAY)
-    said = subprocess.run(
+    output = subprocess.run(
         [ansible_executable("ansible-playbook"), "--connection", "local", "-i", inventory, tmp_path / "play.yml"],
         env=os.environ | ansible_environment(),
         stdin=subprocess.DEVNULL,
@@ -92,40 +94,40 @@ def test_a_play_has_its_roles_and_values(inventory: Path, tmp_path: Path) -> Non
         text=True,
         check=False,
     ).stdout
-    assert '"mariadb_galera_max_connections was renamed to `database_max_connections`."' in said
-    assert "got 700 3310" in said, said
-    assert "`trivet-agent drain`" in said
-    assert "failed=1" in said
+    assert '"mariadb_galera_max_connections was renamed to `database_max_connections`."' in output
+    assert "got 700 3310" in output, output
+    assert "`trivet-agent drain`" in output
+    assert "failed=1" in output
 
 
 @pytest.mark.parametrize("role", deprecated.ROLES)
-def test_every_verb_of_a_former_role_leads_to_one_of_today(role: str) -> None:
-    verbs = [yaml.safe_load(path.read_text())[0] for path in (ROLES / role / "tasks").iterdir()]
-    for target in (verb["ansible.builtin.import_role"] for verb in verbs):
+def test_task_files_of_deprecated_roles_import_existing_ones(role: str) -> None:
+    tasks = [yaml.safe_load(path.read_text())[0] for path in (ROLES / role / "tasks").iterdir()]
+    for target in (task["ansible.builtin.import_role"] for task in tasks):
         name = target["name"].removeprefix("trivet.commerce.")
         assert name in (deprecated.ROLES[role], "former_names")
         assert (ROLES / name / "tasks" / f"{target.get('tasks_from', 'main')}.yml").is_file()
 
 
 def test_a_listener_reads_events_as_dictionaries() -> None:
-    began = RunStarted("j", "restart", {"nodes": []})
-    assert (began["event"], began.get("node"), "nodes" in began) == ("plan", None, True)
+    started = RunStarted("j", "restart", {"nodes": []})
+    assert (started["event"], started.get("node"), "nodes" in started) == ("plan", None, True)
     assert json.dumps({**StepStarted("drain", "a")}) == '{"event": "step begins", "step": "drain", "node": "a"}'
 
 
-def test_errors_are_caught_by_their_former_names() -> None:
+def test_deprecated_error_names_are_aliases() -> None:
     assert errors.RotationHalted is errors.ScalingHalted is errors.ChangeHalted
     assert errors.RotationStopped is errors.ScalingStopped is errors.ChangeStopped
     assert errors.LabError is errors.GridError
 
 
 @pytest.mark.parametrize(("word", "command"), [("galera", "database"), ("gluster", "files")])
-def test_the_agent_takes_former_commands(word: str, command: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_agent_accepts_deprecated_commands(word: str, command: str, capsys: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(SystemExit, match="0"):
         commands.dispatch([word, "--help"])
     assert f"trivet-agent {command}" in capsys.readouterr().out
     assert commands.build_parser("session").parse_args(["session", word]).load == [command]
 
 
-def test_the_failure_suite_takes_a_former_scenario() -> None:
+def test_chaos_tests_accept_a_deprecated_scenario_name() -> None:
     assert [item.name for item in select_scenarios(["glusterfs-split-brain"])] == ["files-split-brain"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Files that a newer Trivet has written: further keys are ignored, and a higher format is not misread."""
+"""In files written by a newer Trivet, unknown keys are ignored and a newer format is not misread."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What 0ffdd6b stored opens whole; so does a file with further keys, and one of a later format is called so."""
+"""Files stored by 0ffdd6b still load, also with unknown keys. A newer format is reported as unsupported."""
 
 from __future__ import annotations
 
@@ -69,7 +69,7 @@ WHOLE: dict[str, Callable[[Path], Any]] = {
     "drain/web": lambda path: FlagFiles(path.parent).read("web"),
     "members/evacuated.json": lambda path: GridHosts(SINGLE_MACHINE, path.parents[1]).evacuated(),
 }
-"""Readers that give all that a file has, by its own keys."""
+"""Readers that return every stored value under its original key."""
 MEANT: dict[str, Callable[[Path], bool]] = {
     ACTIVITY: lambda path: [(item.branch, item.state) for item in activities(path.parent)] == [("main", "failed")],
     "lab/node.json": lambda path: [member.name for member in NodeConfig.load(path).members] == ["old-1"],
@@ -82,7 +82,7 @@ MEANT: dict[str, Callable[[Path], bool]] = {
     "resize.jsonl": lambda path: Progress.of(journal.read(path)).touched == ("node-2", "node-3"),
     "chaos.json": lambda path: record.FaultRecord(path.parent).load() is not None,
 }
-"""Whether each of the others means what it meant."""
+"""For the other files, checks that the stored values are still interpreted correctly."""
 READERS = WHOLE | MEANT
 UNNUMBERED = {"lab/.trivet/backup/last.json", "lab/backup.json", "lease.json", "drain/web", "chaos.json"}
 
@@ -108,10 +108,10 @@ def test_every_file_has_a_reader() -> None:
 
 @pytest.mark.parametrize("more", [{}, {"format": 1, "of_a_later_trivet": [1]}], ids=["as written", "with more keys"])
 @pytest.mark.parametrize("kind", READERS)
-def test_it_opens(stored: Path, monkeypatch: pytest.MonkeyPatch, kind: str, more: dict[str, Any]) -> None:
+def test_reads_a_stored_file(stored: Path, monkeypatch: pytest.MonkeyPatch, kind: str, more: dict[str, Any]) -> None:
     (path,) = stored.glob(kind)
-    then = data(STORED / "lease.json")["since"]
-    monkeypatch.setattr(time, "time", lambda: then)
+    stored_at = data(STORED / "lease.json")["since"]
+    monkeypatch.setattr(time, "time", lambda: stored_at)
     written = data(path) if kind in WHOLE else True
     if more:
         add(path, **more)
@@ -119,7 +119,7 @@ def test_it_opens(stored: Path, monkeypatch: pytest.MonkeyPatch, kind: str, more
 
 
 @pytest.mark.parametrize("kind", sorted({kind for kind in READERS if kind.endswith(".json")} - UNNUMBERED - {ACTIVITY}))
-def test_a_later_format_is_no_damage(stored: Path, kind: str) -> None:
+def test_newer_format_is_not_reported_as_damaged(stored: Path, kind: str) -> None:
     (path,) = stored.glob(kind)
     path.write_text('{"format": 2}')
     with pytest.raises((TrivetError, AgentError, ValueError), match=LATER) as raised:
@@ -128,14 +128,14 @@ def test_a_later_format_is_no_damage(stored: Path, kind: str) -> None:
     assert getattr(raised.value, "next_command", None) in (None, CONVERGE_HINT)
 
 
-def test_a_later_activity_is_listed_as_such(stored: Path) -> None:
+def test_lists_an_activity_of_a_newer_format(stored: Path) -> None:
     (path,) = stored.glob(ACTIVITY)
     path.with_stem("9").write_text('{"format": 2}')
-    later, earlier = activities(path.parent)
-    assert "a newer Trivet" in later.verdict and earlier.project == "shop"
+    newer, older = activities(path.parent)
+    assert "a newer Trivet" in newer.verdict and older.project == "shop"
 
 
-def test_a_later_release_is_neither_removed_nor_replaced(stored: Path) -> None:
+def test_release_of_a_newer_format_is_neither_removed_nor_replaced(stored: Path) -> None:
     (path,) = stored.glob(RELEASE)
     add(path, format=2)
     store = Store(path.parents[1])
@@ -143,18 +143,18 @@ def test_a_later_release_is_neither_removed_nor_replaced(stored: Path) -> None:
     assert store.name_for(path.parent.name, "0" * 64) != path.parent.name
 
 
-def test_a_release_without_its_time_hides_no_other(stored: Path) -> None:
+def test_lists_releases_when_one_has_no_timestamp(stored: Path) -> None:
     (path,) = stored.glob(RELEASE)
     shutil.copytree(path.parent, path.parent.with_name("other"))
     add(path, created=None)
     assert len(Store(path.parents[1]).list()) == 2
 
 
-def test_a_damaged_journal_hides_no_other(stored: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_lists_journals_when_one_is_damaged(stored: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(journal, "JOURNAL_DIRECTORY", stored)
     (stored / "damaged.jsonl").write_bytes(b'\xff\n{"seq": 1, "kind": "plan", "plan": null}\n')
-    damaged, whole = journal.run_list(argparse.Namespace(), {})["journals"]
-    assert "cannot read the journal" in damaged["error"] and whole["state"] == "halted"
+    damaged, intact = journal.run_list(argparse.Namespace(), {})["journals"]
+    assert "cannot read the journal" in damaged["error"] and intact["state"] == "halted"
 
 
 def kept(path: Path, folder: str) -> None:
@@ -162,7 +162,7 @@ def kept(path: Path, folder: str) -> None:
     shutil.copy(path, environment_directory("shop") / folder)
 
 
-def test_a_later_journal_is_listed_and_not_gone_on_with(stored: Path) -> None:
+def test_journal_of_a_newer_format_is_listed_but_not_resumed(stored: Path) -> None:
     path = stored / "resize.jsonl"
     add(path, format=2)
     kept(path, "journals")
@@ -172,19 +172,19 @@ def test_a_later_journal_is_listed_and_not_gone_on_with(stored: Path) -> None:
 
 
 @pytest.mark.parametrize(("file", "folder"), [("resize.jsonl", "rotations"), ("lab/deploy.jsonl", "journals")])
-def test_a_journal_makes_a_report_also_from_its_former_folder(stored: Path, file: str, folder: str) -> None:
+def test_writes_a_report_from_the_current_or_legacy_journal_directory(stored: Path, file: str, folder: str) -> None:
     kept(stored / file, folder)
     (name,) = journal_ids("shop")
     assert write_journal_report("shop", name).html.is_file()
 
 
-def test_a_lab_that_names_no_debian_has_the_only_one_of_its_time(stored: Path) -> None:
+def test_lab_without_a_debian_release_defaults_to_bookworm(stored: Path) -> None:
     path = stored / LAB
     path.write_text(json.dumps({key: value for key, value in data(path).items() if key != "release"}))
     assert LabState.load("old").release == "bookworm"
 
 
-def test_an_inventory_opens_without_a_word(monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture) -> None:
+def test_inventory_loads_without_warnings(monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture) -> None:
     monkeypatch.setenv("TRIVET_VAULT_PASSWORD_FILE", str(STORED / "vault-password"))
     environment = load_environment(str(STORED / "inventory"))
     assert variables_of(environment) == {"env:PHONE": "0612345670", "env:KEY": "not-a-secret"}
@@ -192,6 +192,6 @@ def test_an_inventory_opens_without_a_word(monkeypatch: pytest.MonkeyPatch, capl
     assert caplog.messages == []
 
 
-def test_a_node_keeps_the_key_by_which_its_peers_know_it() -> None:
+def test_mesh_key_derivation_is_unchanged() -> None:
     keys = runpy.run_path(str(collection_root() / "plugins" / "filter" / "mesh_keys.py"))["mesh_keys"]
     assert keys("shop-1", "not-a-secret-at-all")["public"] == "SHC7S5DksIyEGHzzQyhSuO80Z0nGHXwlGitslilAwnA="

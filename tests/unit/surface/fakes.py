@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The programs and servers that Trivet calls: SSH, Incus, Ansible, MariaDB, HAProxy, Redis and the metrics store.
+"""Fakes of the programs and servers that Trivet calls: SSH, Incus, Ansible, MariaDB, HAProxy, Redis and metrics.
 
 The real agent runs every subcommand that `Programs.agent` does not list. All nodes share one file system.
 A program without a fake succeeds and prints nothing.
@@ -42,15 +42,15 @@ REQUEST = "ab" * 16
 
 
 class Programs:
-    """Answers each program that Trivet starts, and keeps what Trivet passes to the programs of users."""
+    """Fakes each program that Trivet starts, and records what Trivet passes to user-supplied programs."""
 
     def __init__(self, root):
         self.root = root
         self.unreachable = set()
         self.overrides = {}
-        """Replies by regular expression, which precede the fakes. A function returns one, or None."""
+        """Replies by regular expression; they override the fakes. A function returns a reply or None."""
         self.change_facts = None
-        """Takes and returns each object in the facts of node-3."""
+        """Transforms each object in the facts of node-3."""
         self.hook_variables = {}
         self.provider_calls = {}
         self.incus = Incus(self)
@@ -193,7 +193,7 @@ class Programs:
 
 
 def application_shell(line):
-    """The output of a command in the application's shell."""
+    """Return the output of a command in the application's shell."""
     if "printenv" in line:
         return "e30="
     if "env.php" in line and " cat " in line[:40]:
@@ -202,7 +202,7 @@ def application_shell(line):
 
 
 def sql(text):
-    """The output of a MariaDB client."""
+    """Return the output of the MariaDB client for a query."""
 
     def row(*values):
         return json.dumps(values).encode().hex()
@@ -311,7 +311,7 @@ def fake_ansible():
 
 
 class Server(socketserver.ThreadingTCPServer):
-    """Every server of a node, and the receivers of webhooks. It tells the protocols apart by the first line."""
+    """Fakes all servers of a node, and the webhook receivers. Detects the protocol from the first line."""
 
     daemon_threads = True
 

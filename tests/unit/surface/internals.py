@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""All that the recording imports from Trivet and from other tests. After a rename, only this file changes."""
+"""The recorder's only imports from Trivet and from other tests. After a rename, only this file changes."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ PROBE_MODULE = "trivet.probe"
 
 
 def healthy_facts(address, web_node=""):
-    """The output of `trivet-agent collect` in the environment `test`, which may have one web node."""
+    """Return the output of `trivet-agent collect` for the environment `test`, optionally with one web node."""
     facts = next(item for item in (with_web() if web_node else healthy()).values() if item.address == address)
     return json.loads(json.dumps(facts.to_dict()).replace(WEB, web_node))
 
@@ -49,7 +49,7 @@ def fake_hetzner(clock):
 
 
 class SimulatedCluster:
-    """Runs all later rolling changes on the simulation."""
+    """Runs all subsequent rollouts on the simulated cluster."""
 
     def __init__(self):
         self._world = simulation.World()

@@ -18,7 +18,7 @@ from tests.unit.surface import sandbox
 ENUMERATIONS = {"event", "state", "step", "kind", "service", "rule", "unit", "verb", "alert", "key"}
 """Keys whose values programs compare. For other keys, only the type is recorded."""
 MAPS = {"phases", "kinds", "served_by", "gateway_gaps", "failures_by_kind"}
-"""Objects whose keys depend on timing or chance."""
+"""Objects with nondeterministic keys."""
 TYPES = {bool: "boolean", int: "number", float: "number", str: "string", list: "array", dict: "object"}
 VARYING = re.compile(r"[0-9a-f]{8,}")
 
@@ -82,7 +82,7 @@ class Recorder:
         if log := re.search(r"(\S+\.log)", err):
             print(Path(log[1]).read_text()[-1000:], file=sys.stderr)
         if re.search("No such (command|option)", err):
-            return {}  # An earlier release does not have it.
+            return {}  # An earlier release does not have this command.
         documents = []
         if "--json" in line:
             try:

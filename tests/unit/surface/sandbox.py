@@ -63,7 +63,7 @@ def enter(root, programs, server_port):
 
 
 def is_real(argv):
-    """Whether a command may really run: a listed program, Python or Ansible. A wrapper counts as what it starts."""
+    """Return whether a command, or the one it wraps, runs for real: a listed program, Python or Ansible."""
     if argv[0] in WRAPPERS:
         return is_real(list(itertools.dropwhile(lambda word: re.match(r"-|\w+=|TERM$", word), argv[1:])))
     return argv[0] in (*REAL_PROGRAMS, sys.executable) or Path(argv[0]).name == "ansible-vault"
@@ -116,10 +116,10 @@ def _fake_programs(root, programs):
         return result
 
     class Decided(list):
-        """An argv that `programs` has seen already."""
+        """An argv that was already passed to `programs`."""
 
     def playing(reply):
-        """The argv of a process that prints a reply, so that pipes and `wait` work as usual."""
+        """Return the argv of a process that prints a reply, so that pipes and `wait` work as usual."""
         folder = Path(tempfile.mkdtemp())
         (folder / "out").write_text(reply.out)
         (folder / "err").write_text(reply.err)
@@ -191,7 +191,7 @@ def _skip_sleeps():
 
 
 def _refuse_escapes(event, arguments):
-    """Stop at a name lookup, or a write to a system path that was not relocated."""
+    """Fail on a name lookup, or on a write to a system path that was not relocated."""
     if event == "socket.getaddrinfo":
         ipaddress.ip_address(arguments[0])
         return

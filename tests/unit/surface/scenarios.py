@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is recorded. Each section builds on the state that the earlier ones leave.
+"""The recorded scenarios. Each section builds on the state that the earlier ones leave.
 
-The command line and the case name a recording in the baselines. Add lines; do not change or remove one.
+The command line and the case identify a recording in the baselines. Add lines; do not change or remove one.
 """
 
 from __future__ import annotations

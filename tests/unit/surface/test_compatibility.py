@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What earlier releases emitted is still emitted, and the check notices when it is not."""
+"""Output stays compatible with earlier releases, and the comparison detects breaking changes."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ NOT_RECORDED = {
 }
 """Commands that cannot run against the fakes, with the reason."""
 
-# The text to replace occurs once in src/ and roles/. The last element begins the line that must report the loss.
+# The text to replace occurs once in src/ and roles/. The last element is the start of the expected report line.
 EDITS = [
     ('{"file": str(target)', '{"path": str(target)', "output trivet db dump test --file dump.sql --json: field .file"),
     (
@@ -53,7 +53,7 @@ EDITS = [
     ),
     ('PROMETHEUS = "prometheus"', "", "option trivet metrics --export: prometheus"),
 ]
-# Not among the others: the loss of its route would hide it.
+# Tested separately: another edit removes its route, which would hide this change.
 TOKEN_EDIT = ('"expires": caller.credential.expires,', "", "rest GET /token: field .expires")
 
 
@@ -101,19 +101,19 @@ def main_baseline():
 
 
 @pytest.mark.slow
-def test_nothing_that_a_release_emitted_is_lost():
+def test_output_is_compatible_with_earlier_releases():
     now = record(ROOT)
     assert {"260d6c55", "main"} <= {path.stem for path in BASELINES}
     assert [f"{path.stem}: {line}" for path in BASELINES for line in losses(parse(path.read_text()), now)] == []
 
 
 @pytest.mark.slow
-def test_eleven_breaking_edits_are_caught(tmp_path):
+def test_detects_eleven_breaking_edits(tmp_path):
     copy = edited_copy(tmp_path / "copy", EDITS)
     sections = ("set_up_commands", "deploys", "application", "data", "metrics", "grid_console")
     lines = [*losses(parse(RELEASED.read_text()), read(copy)), *losses(main_baseline(), record(copy, *sections))]
     assert missed(EDITS, lines) == []
-    # A command that fails loses all its fields. That must not pass for a catch.
+    # A failing command loses all its fields. That must not count as detecting the edit.
     assert [line for line in lines if line.startswith("changed  output")] == [
         "changed  output trivet backup verify shop --json (damaged): 1 → 0",
         "changed  output trivet metrics shop --export prometheus --json: 0 → 2",
@@ -121,7 +121,7 @@ def test_eleven_breaking_edits_are_caught(tmp_path):
 
 
 @pytest.mark.slow
-def test_the_loss_of_a_rest_field_is_caught(tmp_path):
+def test_detects_a_removed_rest_field(tmp_path):
     now = record(edited_copy(tmp_path / "copy", [TOKEN_EDIT]), "grid_console")
     token = ("rest", "GET /token")
     assert list(losses({token: main_baseline()[token]}, now)) == [f"gone     {TOKEN_EDIT[2]}"]

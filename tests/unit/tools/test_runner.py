@@ -99,7 +99,7 @@ def test_stale_continues_after_a_failure_and_repeats_only_that_piece(repository)
     assert repository.test("--status") == 0 and "3 passed" in repository.output and "changed" not in repository.output
 
 
-def test_next_takes_failed_then_changed_tests_then_the_oldest(repository):
+def test_next_selects_failed_then_changed_tests_then_the_oldest(repository):
     rows = [("a/1", "passed", 3), ("b/1", "passed", 2), ("c/1", "passed", 4), ("c/1", "failed", 5)]
     repository.git("tag", "tested")
     lines = [f"{piece}\ttested\t{result}\t1\t2020-01-0{day}T00:00:00Z\n" for piece, result, day in rows]
@@ -121,7 +121,7 @@ def test_uncommitted_code_is_not_recorded(repository):
     assert (repository.root / "tests/results.tsv").read_text() == FILES["tests/results.tsv"]
 
 
-def test_a_run_on_a_kept_lab_is_not_recorded(repository):
+def test_run_on_a_reused_lab_is_not_recorded(repository):
     assert repository.test("a/1", TRIVET_KEEP_LABS="1") == 0 and "not recorded" in repository.output
     assert (repository.root / "tests/results.tsv").read_text() == FILES["tests/results.tsv"]
 
