@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
 minor_changes:
-  - probe - ``--capacity`` finds the requests a second and the orders an hour that a shop takes. ``--mix`` chooses the requests.
-  - demo - ``bin/demo`` waits until the shop answers well, and lowers its rate on a busy machine.
+  - test probe - ``--capacity`` measures how many requests per second and orders per hour a shop can handle. ``--mix`` selects the requests.
+  - demo - ``bin/demo`` waits until the shop responds normally, and lowers its request rate on a busy machine.
 bugfixes:
-  - restart - without ``--reboot`` it needs no provider. An inventory of ``trivet init`` could not be restarted.
+  - node restart - needs no provider without ``--reboot``. It failed on inventories created by ``trivet init``.

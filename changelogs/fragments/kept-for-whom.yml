@@ -1,11 +1,11 @@
 ---
 security_fixes:
   - >-
-    The page cache could show guests what GraphQL had answered a customer's session, such as the prices of a group.
+    The page cache could serve guests a GraphQL response for a customer's session, such as customer group prices.
     It also ignored the cookies of a route's ``cache`` for applications other than Magento. Converge, then run ``trivet cache purge ENV --all``.
 bugfixes:
-  - A restore of the database purges the page cache, also where the post-deploy hook does not.
-  - A page that took more than 25 s to make is kept for a minute only, since it may have missed a purge.
-  - A scale-out is not refused because pages come late. The autoscaler reads the load from all stores.
-  - "``trivet converge --check`` no longer says that it would start PHP-FPM on a node that serves a release."
-  - A new store of backups gets its first backup at once. Before, it could stay empty for hours while the status named a backup of the old one.
+  - A database restore purges the page cache, even if the post-deploy hook does not.
+  - A page that took more than 25 s to render is cached for only a minute, because it may have missed a purge.
+  - Slow pages no longer block a scale-out. The autoscaler reads the load from all metrics stores.
+  - "``trivet converge --check`` no longer reports that it would start PHP-FPM on a node with an active release."
+  - A new backup repository gets its first backup immediately. It could stay empty for hours while the status showed a backup in the old one.

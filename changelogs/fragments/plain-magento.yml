@@ -1,7 +1,7 @@
 ---
 major_changes:
   - >-
-    ``trivet deploy`` and ``git push`` take a plain Magento or Mage-OS repository, without cloud files or ece-tools.
+    ``trivet deploy`` and ``git push`` accept a plain Magento or Mage-OS repository, without cloud files or ece-tools.
     ``trivet project init`` writes the built-in recipe out as files.
 minor_changes:
   - >-

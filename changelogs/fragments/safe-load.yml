@@ -11,14 +11,14 @@ breaking_changes:
     Split it, or run it with ``trivet db sql``.
 security_fixes:
   - >-
-    Every Magento denies its private media folders, and scripts and dumps in mounts, from its next deploy on. List exceptions
+    From the next deploy, access to Magento's private media directories, and to scripts and dumps in mounts, is denied. List exceptions
     under ``public`` in ``.trivet.yaml``.
   - Cart and account pages are not cached after a store code or ``/index.php``.
   - >-
     HAProxy replaces ``Fastly-Client-IP``, ``CF-Connecting-IP`` and similar headers by the client's address. Behind a CDN, set
     ``haproxy_cdn_networks``.
 bugfixes:
-  - A rolling change no longer halts when it queries RabbitMQ during a health check, or when a resized machine is slow to accept SSH.
+  - A rollout no longer halts when it queries RabbitMQ during a health check, or when a resized machine is slow to accept SSH.
   - The gateway works on an interface with a dot in its name, such as ``eth0.100``.
   - "``git push`` accepts old history with zero-padded file modes or malformed authors and dates."
   - "``RemoteCommand``, ``LocalCommand`` and ``RequestTTY`` in the SSH configuration no longer break commands."

@@ -1,7 +1,7 @@
 ---
 minor_changes:
-  - trivet - loads only the command that it runs, so that each starts sooner.
+  - trivet - starts faster, because it loads only the command that it runs.
 bugfixes:
   - grid machine - can be set up from a collection that ``ansible-galaxy`` installed.
-  - redeploy - takes the release from the grid machine where a push built it. So does ``deploy --release``.
-  - build - the composer script of Magento Cloud's template no longer makes the build hook run for a changed template or table.
+  - redeploy - fetches the release from the grid machine if a push built it there. So does ``deploy --release``.
+  - build - the Composer script of Magento Cloud's template no longer triggers the build hook when only a template or table changed.
