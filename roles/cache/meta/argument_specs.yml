@@ -50,7 +50,7 @@ argument_specs:
         type: int
         default: 259200
       cache_uncached_paths:
-        description: Path prefixes that are never cached.
+        description: Path fragments, matched anywhere in the path, that are never cached.
         type: list
         elements: str
         default: [/checkout/, /customer/]

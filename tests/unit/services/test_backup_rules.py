@@ -132,7 +132,7 @@ def test_writer_uploads_its_logs_when_no_other_node_does(
     monkeypatch: pytest.MonkeyPatch, why: str | None, silent_seconds: float, gap: bool, sent: bool
 ) -> None:
     notes = {LAST: {"id": "a"}, SHIPPED: {"at": time.time() - silent_seconds}}
-    fake = SimpleNamespace(read=notes.get, gap=lambda: gap, alone=lambda _what: nullcontext(True))
+    fake = SimpleNamespace(read=notes.get, has_log_gap=lambda: gap, try_lock=lambda _what: nullcontext(True))
     monkeypatch.setattr(command, "BackupState", lambda _node: fake)
     monkeypatch.setattr(command, "load", lambda: None)
     monkeypatch.setattr(command, "Repository", lambda _settings: SimpleNamespace(remove_stale_prune_lock=lambda: None))
