@@ -50,7 +50,7 @@ argument_specs:
         type: int
         default: 259200
       cache_uncached_paths:
-        description: Path fragments, matched anywhere in the path, that are never cached.
+        description: A path that contains one of these strings is never cached.
         type: list
         elements: str
         default: [/checkout/, /customer/]
