@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Private to the command line: parsers, labels, and the entry points of hidden commands."""
+"""Names that only the command line uses: parsers, labels, and the entry points of hidden commands."""
 
 from __future__ import annotations
 

@@ -26,7 +26,7 @@ SOURCES = {
     "sync": "operations.sync",
     "verdict": "node.status.assess node.health.findings",
 }
-"""The modules that now define each submodule's names. Unlisted submodules moved to ``trivet.operations``."""
+"""Maps each former submodule to the modules that now define its names. Unlisted ones moved to ``trivet.operations``."""
 RENAMED = {
     "activities": "listed=list_activities",
     "agents": "AgentsAnswer=AgentsResult",
@@ -68,25 +68,25 @@ RENAMED = {
     "upload": "Uploaded=UploadResult",
     "verdict": "Verdict=HealthReport",
 }
-"""Each submodule's renamed names, as ``old=new``."""
+"""Maps each former submodule to its renamed attributes, as ``old=new`` pairs."""
 PREFIX = "trivet.api."
 
 
 class DeprecatedModules:
-    """An import finder and loader. Python consults it only for modules that have no file."""
+    """An import finder and loader for the former submodules. Python consults it only for modules that have no file."""
 
     def find_spec(self, name: str, _path: Sequence[str] | None, _target: ModuleType | None = None) -> ModuleSpec | None:
-        """Accept the name of a former submodule."""
+        """Return a module spec if ``name`` is a former submodule of ``trivet.api``, and None otherwise."""
         short = name.removeprefix(PREFIX)
         if short == name or not (short in SOURCES or importlib.util.find_spec(f"trivet.operations.{short}")):
             return None
         return ModuleSpec(name, self)  # type: ignore[arg-type]
 
     def create_module(self, _spec: ModuleSpec) -> None:
-        """Use a plain module."""
+        """Return None, so that Python creates a default module object."""
 
     def exec_module(self, module: ModuleType) -> None:
-        """Make the module resolve each attribute from its sources."""
+        """Make the module look up each attribute in the modules that define it now."""
         short = module.__name__.removeprefix(PREFIX)
 
         def look_up(name: str) -> Any:

@@ -11,7 +11,7 @@ from types import ModuleType
 
 
 class LazyModule(ModuleType):
-    """A package whose ``__init__.py`` imports its ``__all__`` under ``if TYPE_CHECKING``."""
+    """A module that imports each name in ``__all__`` on first use, as listed in its ``if TYPE_CHECKING`` block."""
 
     __all__: list[str]
 
@@ -34,6 +34,6 @@ class LazyModule(ModuleType):
 
 @cache
 def _origins(file: str) -> dict[str, tuple[str, str]]:
-    """Map each name that a file imports with ``from`` to its module and its name in that module."""
+    """Map each name that a file imports with ``from`` to the source module and the original name."""
     imports = (node for node in ast.walk(ast.parse(Path(file).read_bytes())) if isinstance(node, ast.ImportFrom))
     return {item.asname or item.name: (str(node.module), item.name) for node in imports for item in node.names}

@@ -45,11 +45,11 @@ class Variables:
         return self._store.name
 
     def apply_command(self, name: str) -> str:
-        """Return the command that makes a change of this variable take effect."""
+        """Return the command that applies a change to this variable."""
         return self._store.applied_by(name)
 
     def all(self) -> dict[str, Variable]:
-        """Return all variables by name, including inherited ones. The value of a sensitive one is empty."""
+        """Return all variables by name, including inherited ones. Sensitive values are returned empty."""
 
         def read() -> list[dict[str, Any]]:
             return [{**asdict(item), "from": item.origin} for item in self._store.all().values()]
@@ -77,7 +77,7 @@ class Variables:
         def write() -> dict[str, bool]:
             return {"changed": self._store.set(name, value, sensitive=sensitive)}
 
-        # Other users of a machine can read arguments, so a secret is sent as input.
+        # Other users of a machine can read command-line arguments, so a secret is sent on stdin.
         arguments, stdin = ([name], value) if sensitive and value else ([name, value], "")
         changed = self._run(["set", *["--sensitive"] * sensitive], write, *arguments, stdin=stdin)["changed"]
         self._reload()
@@ -98,13 +98,13 @@ class Variables:
 
 
 class Crons:
-    """The application's crons."""
+    """The application's cron jobs."""
 
     def __init__(self, environment: Environment) -> None:
         self._environment = environment
 
     def list(self) -> dict[str, Any]:
-        """Return the crons, the node that runs them, and any pause."""
+        """Return the cron jobs, the node that runs them, and whether they are paused."""
         return crons.list_crons(self._environment.description)
 
     def run(self, name: str, *, listener: Listener = ignore_event) -> int:
@@ -112,7 +112,7 @@ class Crons:
         return crons.run_cron(self._environment.description, name, lambda node, line: listener(Progressed(node, line)))
 
     def pause(self, seconds: float = 86400, *, stop: bool = False) -> dict[str, Any]:
-        """Pause the crons for a time. With ``stop``, also stop the running ones."""
+        """Pause the cron jobs for ``seconds``. With ``stop``, also stop running jobs."""
         return crons.pause_crons(self._environment.description, run_owner(), seconds, stop=stop)
 
     def resume(self) -> bool:
@@ -121,23 +121,23 @@ class Crons:
 
 
 class Magento:
-    """The encryption keys and base URLs of a Magento that is migrated from another host."""
+    """The encryption keys and base URLs of a Magento shop, which need updating after a migration from another host."""
 
     def __init__(self, environment: Environment, *, application: str = "") -> None:
         self._environment, self._application = environment, application
 
     def check_keys(self) -> EncryptionKeys:
-        """Test the current keys against the database's encrypted settings."""
+        """Check whether the current encryption keys decrypt the settings in the database."""
         return magento.check_keys(connect_to_application(self._environment.description, application=self._application))
 
     def set_keys(self, keys: Sequence[str], *, force: bool = False) -> EncryptionKeys:
-        """Set the keys, oldest first. Without ``force``, they must decrypt the database's settings."""
+        """Set the encryption keys, given oldest first. Without ``force``, they must decrypt the database's settings."""
         result = magento.set_keys(self._environment.description, keys, application=self._application, force=force)
         self._environment.reload()
         return result
 
     def domains(self, changes: Sequence[str] = ()) -> list[BaseUrl]:
-        """List the base URLs, after renaming each host that is given as OLD=NEW."""
+        """Apply the OLD=NEW host renames in ``changes``, and return the base URLs."""
         return magento.domains(
             connect_to_application(self._environment.description, application=self._application), changes
         )

@@ -22,12 +22,12 @@ from trivet.operations.upload import UploadResult, upload
 
 
 class Database:
-    """A database, through the application's own account.
+    """A database of the application, accessed with the application's own database account.
 
     Args:
         relationship: The relationship's name in the application's configuration.
-        node: By default, the first that responds.
-        application: Required if the project has several.
+        node: The node to connect through; by default, the first that responds.
+        application: The application's name; required if the project has several.
     """
 
     def __init__(
@@ -42,11 +42,11 @@ class Database:
 
     @property
     def name(self) -> str:
-        """Its name on the server."""
+        """The database's name on the MariaDB server."""
         return Load(self._client, self._relationship, "").database
 
     def query(self, sql: str) -> str:
-        """Run SQL on the writer. Return one line for each row, with tabs between the values."""
+        """Run SQL on the writer node. Return one line for each row, with tabs between the values."""
         options = ["--batch", "--skip-column-names", f"--execute={sql}"]
         result = run(self._client.client(self._relationship, options, terminal=False))
         if result.returncode != 0:
@@ -54,7 +54,7 @@ class Database:
         return result.stdout
 
     def exec_client(self, sql: str = "", *, terminal: bool = False) -> None:
-        """Replace this process with the database's client."""
+        """Replace the current process with the database's command-line client."""
         self._client.client(self._relationship, ["--execute", sql] if sql else [], terminal=terminal).replace_process()
 
     def dump(
@@ -83,10 +83,10 @@ class Database:
         approve: Callable[[list[str]], object] = lambda warnings: None,
         listener: Listener = ignore_event,
     ) -> LoadResult:
-        """Load a dump into a scratch database, verify it, and swap its tables in.
+        """Load a dump into a temporary database, verify it, and replace the live tables.
 
         Args:
-            source: SQL, also compressed with gzip or zstd.
+            source: A file or stream of SQL, optionally compressed with gzip or zstd.
             replace: Also drop the tables that are not in the dump.
             partial: Accept a truncated dump.
             approve: Called with the warnings before anything changes. Raise an exception to cancel.
@@ -106,20 +106,20 @@ class Database:
             return load.run(stream, lambda count: listener(Transferred("load", count)), plans)
 
     def previous(self) -> Previous | None:
-        """Describe the tables that the last load replaced."""
+        """Describe the tables that the last ``load`` replaced."""
         return PreviousDatabase(self._client, self._relationship).find()
 
     def restore_previous(self) -> None:
-        """Swap the replaced tables back in. A second call undoes the first."""
+        """Restore the tables that the last ``load`` replaced. A second call undoes the first."""
         PreviousDatabase(self._client, self._relationship).restore()
 
     def remove_previous(self) -> None:
-        """Drop the replaced tables."""
+        """Drop the tables that the last ``load`` replaced."""
         PreviousDatabase(self._client, self._relationship).remove()
 
 
 class Mounts:
-    """The application's writable directories. ``node`` and ``application`` are as for ``Database``."""
+    """The application's writable directories. See ``Database`` for the arguments ``node`` and ``application``."""
 
     def __init__(self, environment: Environment, *, node: str = "", application: str = "") -> None:
         self._environment, self._node, self._application = environment, node, application
@@ -130,7 +130,7 @@ class Mounts:
         )
 
     def list(self) -> dict[str, bool]:
-        """Return whether all nodes share each mount, by path."""
+        """Map each mount's path to whether all nodes share it."""
         return self._client().mounts
 
     def download(
@@ -141,7 +141,7 @@ class Mounts:
         exclude: Sequence[str] = (),
         listener: Listener = ignore_event,
     ) -> int:
-        """Copy a mount's files to a local directory, and return their number. Removes nothing."""
+        """Copy a mount's files to a local directory, and return the file count. Removes nothing."""
         return self._client(mount).download(mount, Path(target), exclude, log_to(listener))
 
     def upload(

@@ -23,11 +23,11 @@ Result = TypeVar("Result")
 
 
 def _ignore(_event: object) -> None:
-    """The default listener."""
+    """Discard an event. This is the default listener."""
 
 
 class Environment:
-    """The nodes of one shop.
+    """The nodes of one shop, such as production or staging, and the operations on them.
 
     Args:
         description: A loaded inventory.
@@ -51,16 +51,16 @@ class Environment:
 
     @classmethod
     def locate(cls, name: str) -> Environment:
-        """Like ``load``, but also accept PROJECT:BRANCH, whose containers are started."""
+        """Like ``load``, but also accept PROJECT:BRANCH, and start that branch environment's containers."""
         return cls(operations.application.locate_environment(name))
 
     def reload(self) -> None:
-        """Read the inventory again before the next operation. Methods that change it do this themselves."""
+        """Reread the inventory before the next operation. Methods that edit the inventory call this automatically."""
         self._is_stale = not self.is_branch
 
     @property
     def description(self) -> model.Environment:
-        """Its nodes, addresses, size and variables, as the inventory defines them."""
+        """The environment's nodes, addresses, size and variables, as the inventory defines them."""
         if self._is_stale:
             self._description, self._is_stale = api.load_environment(str(self._description.inventory)), False
         return self._description
@@ -72,12 +72,12 @@ class Environment:
 
     @property
     def label(self) -> str:
-        """The name by which commands refer to it."""
+        """The name that identifies the environment on the command line."""
         return self._description.label
 
     @property
     def is_branch(self) -> bool:
-        """Whether it is a branch environment, which has no inventory."""
+        """Whether this is a branch environment, which has no inventory."""
         return any(node.door for node in self._description.nodes)
 
     # Setup
@@ -115,12 +115,12 @@ class Environment:
             self.reload()
 
     def provider_price(self, *, listener: types.Listener = _ignore) -> tuple[types.Price, list[str]]:
-        """Return the monthly price of its Hetzner resources, and those that do not exist yet."""
+        """Return the monthly price of the environment's Hetzner resources, and a list of those not yet created."""
         rental = operations.provisioning.resources_for(self.description, _log_to(listener))
         return rental.price(), rental.missing()
 
     def create_machines(self, *, listener: types.Listener = _ignore) -> None:
-        """Create the missing Hetzner resources, which are billed from now on. Converge next."""
+        """Create the missing Hetzner resources, which starts their billing. Call ``converge`` next."""
         operations.provisioning.resources_for(self.description, _log_to(listener)).provision()
         self.reload()
 
@@ -133,7 +133,7 @@ class Environment:
         return operations.provisioning.PreparedDestroy(self.description, _log_to(listener))
 
     def destroy(self, *, listener: types.Listener = _ignore) -> None:
-        """Remove all its Hetzner resources. The data is lost."""
+        """Delete all of the environment's Hetzner resources, including their data."""
         self.prepare_destroy(listener=listener).apply()
 
     # Deployment
@@ -153,8 +153,8 @@ class Environment:
         Args:
             application: Deploy only this application.
             release: Deploy this existing release, and build nothing.
-            full: Hold requests, and skip no step of the deploy hook.
-            leave_data: Accept that the release no longer uses a database or mount.
+            full: Hold incoming requests during the deploy, and run every step of the deploy hook.
+            leave_data: Deploy even if the new release no longer uses an existing database or mount.
         """
         with self.prepare_deploy(
             source, application=application, release=release, full=full, leave_data=leave_data, listener=listener
@@ -171,7 +171,7 @@ class Environment:
         leave_data: bool = False,
         listener: types.Listener = _ignore,
     ) -> AbstractContextManager[types.PreparedDeploy]:
-        """Build and plan a deploy, to be applied within the context. A source of None is the active release."""
+        """Build and plan a deploy, to apply inside a ``with`` block. ``source=None`` selects the active release."""
         return operations.deploy.prepare(
             self.description,
             None if source is None else os.fspath(source),
@@ -211,7 +211,7 @@ class Environment:
         return operations.deploy.resume(self.description, listener, stop)
 
     def releases(self) -> dict[str, dict[str, Any]]:
-        """List the releases of each node that responds, and the active one."""
+        """List the installed releases and the active release of each reachable node."""
         return operations.deploy.releases(self.description)
 
     # Application
@@ -223,7 +223,7 @@ class Environment:
 
     @property
     def mounts(self) -> Mounts:
-        """The writable directories."""
+        """The application's writable directories."""
         return api.Mounts(self)
 
     @property
@@ -269,7 +269,7 @@ class Environment:
         machine: bool = False,
         terminal: bool = False,
     ) -> None:
-        """Like ``run``, but replace this process. Without ``argv``, start a shell."""
+        """Like ``run``, but replace the current process with the command. Without ``argv``, start a shell."""
         operations.application.shell(
             self.description, argv, node, application, machine=machine, terminal=terminal
         ).replace_process()
@@ -283,7 +283,7 @@ class Environment:
         return operations.application.log_names(self.description)
 
     def logs(self, name: str, *, node: str = "", lines: int = 100) -> types.Logs:
-        """Return each node's last lines of a log, merged by time."""
+        """Return the last lines of a log from every node, merged by time."""
         return operations.application.read_logs(self.description, name, node, lines)
 
     def follow_logs(
@@ -300,15 +300,15 @@ class Environment:
         """Back up the database and the shared files.
 
         Args:
-            keep: Retain it under this name, until it is deleted.
-            anywhere: Use the database writer's node if no other is eligible.
+            keep: Retain the backup under this name until it is deleted explicitly.
+            anywhere: Allow the backup to run on the database writer's node if no other node is eligible.
         """
         return operations.backups.create(
             self.description, keep or "", anywhere=anywhere, log=lambda *line: listener(types.Progressed(*line))
         )
 
     def backups(self) -> types.BackupListing:
-        """List the backups in the repository."""
+        """List the backups in the backup repository."""
         return operations.backups.list_backups(self.description)
 
     def verify_backup(
@@ -320,7 +320,7 @@ class Environment:
     def verify_due_backup(
         self, *, listener: types.Listener = _ignore
     ) -> tuple[types.Backup, types.Verification] | None:
-        """Verify the newest backup, unless that has been done."""
+        """Verify the newest backup, unless it is already verified."""
         return operations.backups.verify_next_backup(self.description, _log_to(listener))
 
     def stop_backup(self) -> list[str]:
@@ -356,7 +356,7 @@ class Environment:
 
         Args:
             project: The repository with the sanitization rules.
-            backup: Take the database from this backup of the source, or from ``latest``.
+            backup: Copy the database from this backup of the source (an id, or ``latest``), not from the live one.
         """
         options = {"database": database, "media": media, "relationship": relationship, "backup": backup}
         return operations.sync.prepare(
@@ -372,7 +372,10 @@ class Environment:
         media: bool = False,
         listener: types.Listener = _ignore,
     ) -> dict[str, Any]:
-        """Replace this environment's data with a sanitized copy. ``plan_sync`` has more options. Requires root."""
+        """Replace this environment's data with a sanitized copy of the source's. Requires root.
+
+        ``plan_sync`` has more options.
+        """
         return self.plan_sync(source, project=project, database=database, media=media).apply(listener=listener)
 
     # Nodes
@@ -380,7 +383,10 @@ class Environment:
     def rotations(
         self, *, listener: types.Listener = _ignore, stop: types.StopRequest | None = None
     ) -> types.Rotations:
-        """Plan, apply, resume, abort or roll back a rollout. ``reported`` or ``measured`` writes its report."""
+        """Return an object that plans, applies, resumes, aborts or rolls back rollouts (node-by-node changes).
+
+        To get a report file, run the rollout inside ``reported`` or ``measured``.
+        """
         return operations.rollout.Rotations(self.description, listener, stop)
 
     def plan(self, size: str) -> types.Plan:
@@ -394,11 +400,11 @@ class Environment:
     def restart(
         self, nodes: tuple[str, ...], *, reboot: bool = False, listener: types.Listener = _ignore
     ) -> types.RotationReport:
-        """Restart the services of these nodes, one node at a time."""
+        """Restart the services of the given nodes, one node at a time."""
         return self._roll_out(types.Change(types.ChangeKind.RESTART, nodes, reboot=reboot), listener)
 
     def patch(self, nodes: tuple[str, ...], *, listener: types.Listener = _ignore) -> types.RotationReport:
-        """Upgrade the packages of these nodes, one at a time."""
+        """Upgrade the packages of the given nodes, one at a time."""
         return self._roll_out(types.Change(types.ChangeKind.PATCH, nodes), listener)
 
     def upgrade(self, release: str, *, listener: types.Listener = _ignore) -> types.RotationReport:
@@ -434,8 +440,8 @@ class Environment:
         """Add web nodes.
 
         Args:
-            hosts: The addresses of your own machines, by name. By default the provider creates them.
-            plan: Fail if the nodes would differ from those of this plan.
+            hosts: The addresses of your own machines, by name. By default the provider creates new machines.
+            plan: A result of ``plan_scale_out``. The call fails if it would add other nodes than planned.
         """
         return self._report(
             lambda inner: operations.rollout.ScaleOut(
@@ -467,7 +473,7 @@ class Environment:
         operations.autoscale.check_autoscale(self.description)
 
     def plan_autoscale(self) -> types.AutoscaleDecision:
-        """Return the number of web nodes that the load needs, and why."""
+        """Return the number of web nodes that the current load requires, and the reason."""
         return operations.autoscale.plan_autoscale(self.description)
 
     def autoscale(
@@ -477,7 +483,7 @@ class Environment:
         listener: types.Listener = _ignore,
         stop: types.StopRequest | None = None,
     ) -> None:
-        """Add or remove web nodes once, as the load needs."""
+        """Add or remove web nodes once, to match the current load."""
         try:
             operations.autoscale.autoscale(
                 self.description, decision or self.plan_autoscale(), listener=listener, stop=stop
@@ -502,11 +508,11 @@ class Environment:
             return next(reports)
 
     def watch(self, interval_seconds: float = 3.0) -> Generator[types.HealthReport, None, None]:
-        """Yield the status now and after each interval, over the same connections."""
+        """Yield a health report now and after each interval, reusing the node connections."""
         return operations.status.watch(self.description, interval_seconds)
 
     def events(self, since: float) -> types.Timeline:
-        """List the failures, repairs and changes of all nodes since an epoch time."""
+        """List the failures, repairs and changes of all nodes since a Unix timestamp."""
         return operations.events.events(self.description, since)
 
     def runs(self, limit: int = 20) -> tuple[types.RunSummary, ...]:
@@ -514,21 +520,21 @@ class Environment:
         return operations.runs.runs(self.description, limit)
 
     def run_details(self, id: str) -> types.RunDetails:
-        """Return the steps of one run."""
+        """Return the steps of an operation that ``runs`` listed."""
         return operations.runs.run_details(self.description, id)
 
     def send_test_mail(self, to: str, *, node: str = "") -> tuple[types.SentMail, ...]:
-        """Send a message from every node, and return the relay's responses."""
+        """Send a test email from every node, and return the mail relay's responses."""
         return operations.mail.send_test(self.description, to, node)
 
     def send_test_alert(self) -> tuple[types.SentAlert, ...]:
-        """Send an alert from every node to every receiver."""
+        """Send a test alert from every node to every alert receiver."""
         return operations.alerts.send_test_alert(self.description)
 
     # Maintenance
 
     def plan_recovery(self, service: str | None = None) -> types.RecoveryPlan:
-        """Return what ``recover`` would do, with the evidence."""
+        """Return what ``recover`` would do, and why."""
         return operations.recover.plan(self.description, service)
 
     def recover(self, service: str | None = None, *, tell: Callable[[str], None] = _ignore) -> types.Recovery:
@@ -536,7 +542,7 @@ class Environment:
         return operations.recover.recover(self.description, service, tell=tell)
 
     def pause_agents(self, owner: str, seconds: float) -> types.AgentsResult:
-        """Suspend automatic repairs for a time."""
+        """Suspend the node agents' automatic repairs for ``seconds``."""
         return operations.agents.pause(self.description, owner, seconds)
 
     def resume_agents(self, owner: str) -> types.AgentsResult:
@@ -544,11 +550,11 @@ class Environment:
         return operations.agents.resume(self.description, owner)
 
     def left_behind(self, *, owner: str | None = None, expired: bool = False) -> types.StaleFlags:
-        """List the drains, holds and other flags that are set on the nodes."""
+        """List the flags, such as drains and request holds, that operations have left on the nodes."""
         return operations.clean.left_behind(self.description, operations.clean.Selection(owner, expired))
 
     def check_clean(self, shown: types.StaleFlags, *, force: bool = False) -> None:
-        """Raise ``TrivetError`` if a running or interrupted change still needs these flags."""
+        """Raise ``TrivetError`` if a running or interrupted change still needs the flags in ``shown``."""
         operations.clean.check_removable(self.description, shown, force=force)
 
     def clean(self, shown: types.StaleFlags, *, force: bool = False) -> types.Cleaned:

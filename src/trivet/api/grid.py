@@ -18,16 +18,17 @@ Result = TypeVar("Result")
 
 @dataclass(frozen=True, slots=True)
 class Grid:
-    """The grid machines. Results have the form that the commands print with ``--json``.
+    """The machines that host branch environments. Methods return the data that commands print with ``--json``.
 
     Attributes:
-        project: On the grid machine, a project name. On a controller, one of its environments; calls then use SSH.
+        project: On a grid machine, the project's name. On a controller, the name of one of the project's
+            environments; the methods then reach the grid machine over SSH.
     """
 
     project: str = ""
 
     def branch(self, name: str) -> Branch:
-        """Return a branch of the project. Its environment need not exist yet."""
+        """Return a ``Branch`` of the project, even if its environment does not exist yet."""
         return Branch(name, self.project)
 
     def environments(self) -> dict[str, Any]:
@@ -45,11 +46,11 @@ class Grid:
         return activities.list_activities(environment or self.project, limit)
 
     def activity_log(self, environment: str = "", activity: str = "") -> str:
-        """Return the log of an activity; by default, of the newest."""
+        """Return the log of an activity, by default the newest one."""
         return activities.log(environment or self.project, activity)
 
     def webhook(self) -> dict[str, Any]:
-        """Return the address, secret and deploy key for GitHub or GitLab."""
+        """Return the webhook URL, secret and deploy key for GitHub or GitLab."""
         return self._run(["project", "webhook", "--json", self.project], lambda: webhook_of(self.project).to_dict())
 
     def machines(self) -> list[dict[str, Any]]:
@@ -59,7 +60,7 @@ class Grid:
         ]
 
     def evacuate(self, machine: str, *, accept_data_loss: bool = False, listener: Listener = ignore_event) -> None:
-        """Move all environments off a machine. If it is lost, they restart from their last replica."""
+        """Move all environments off a machine. If the machine is lost, restart them from their last replicas."""
         argv = self._argv("evacuate", machine, "--json", *["--yes"] * accept_data_loss)
         self._run(argv, lambda: grid.evacuate(machine, log_to(listener), accept_data_loss=accept_data_loss), listener)
 
@@ -72,7 +73,7 @@ class Grid:
         self._run(self._argv("replicate", "--json"), lambda: grid.replicate(log_to(listener)), listener)
 
     def renew_certificate(self, *, retry: bool = False) -> dict[str, Any]:
-        """Order the certificate of branch environments if it is due. The key ``failure`` reports a failed order."""
+        """Order the TLS certificate for branch environments if due. The result's ``failure`` reports a failed order."""
         argv = self._argv("certificate", "--json", *["--retry"] * retry)
         return self._run(argv, lambda: asdict(grid.renew_certificate(retry=retry)))
 
@@ -89,7 +90,7 @@ class Branch:
 
     Attributes:
         name: The branch, or PROJECT:BRANCH.
-        project: As for ``Grid``.
+        project: See ``Grid.project``.
     """
 
     name: str
@@ -105,7 +106,7 @@ class Branch:
         return self._run(command, [source, self.name], lambda local: local.push(source, application), listener)
 
     def info(self) -> dict[str, Any]:
-        """Return its state, release, URL and containers."""
+        """Return the environment's state, release, URL and containers."""
         return self._action("info --json", LocalBranch.info)
 
     def activate(self, *, listener: Listener = ignore_event) -> dict[str, Any]:
@@ -113,11 +114,11 @@ class Branch:
         return self._action("activate --json", LocalBranch.activate, listener=listener)
 
     def redeploy(self, *, listener: Listener = ignore_event) -> dict[str, Any]:
-        """Deploy its release again, with the current variables."""
+        """Deploy the active release again, with the current variables."""
         return self._action("redeploy --json", LocalBranch.redeploy, listener=listener)
 
     def merge(self, target: str = "", *, listener: Listener = ignore_event) -> dict[str, Any]:
-        """Merge it into a branch, by default its parent, and deploy that branch."""
+        """Merge this branch into ``target``, by default its parent, and deploy the result."""
         return self._action("merge --json", lambda local: local.merge(target), target, listener=listener)
 
     def sync(self, *, code: bool = False, data: bool = False, listener: Listener = ignore_event) -> dict[str, Any]:
@@ -128,7 +129,7 @@ class Branch:
         )
 
     def create_snapshot(self, name: str) -> dict[str, Any]:
-        """Save all its data under a name."""
+        """Save all of the environment's data as a named snapshot."""
         return self._action("snapshot create --json", lambda local: local.create_snapshot(name), name)
 
     def snapshots(self) -> dict[str, str]:
@@ -136,20 +137,20 @@ class Branch:
         return dict(self._action("snapshot list --json", LocalBranch.snapshots)["snapshots"])
 
     def restore_snapshot(self, name: str, *, listener: Listener = ignore_event) -> dict[str, Any]:
-        """Replace all its data with a snapshot, and redeploy."""
+        """Replace all of the environment's data with a snapshot, and redeploy."""
         command = "snapshot restore --json --yes"
         return self._action(command, lambda local: local.restore_snapshot(name), name, listener=listener)
 
     def pause(self) -> None:
-        """Stop its containers until the next request."""
+        """Stop the environment's containers until the next request."""
         self._action("sleep", LocalBranch.pause)
 
     def resume(self) -> dict[str, Any]:
-        """Start its containers."""
+        """Start the environment's containers."""
         return dict(self._action("wake --json", LocalBranch.resume)["environments"][0])
 
     def deactivate(self) -> None:
-        """Remove its containers and data. ``activate`` or a push recreates them."""
+        """Remove the environment's containers and data. ``activate`` or a push recreates them."""
         self._action("deactivate --yes", LocalBranch.deactivate)
 
     def delete(self) -> None:

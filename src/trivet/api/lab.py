@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An environment in system containers on this machine."""
+"""Labs: test environments that run in system containers on the local machine."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from trivet.machines.lab import LabStatus
 
 @dataclass(frozen=True, slots=True)
 class Lab:
-    """A lab. It needs root on Debian, and installs Incus."""
+    """A test environment in containers on the local machine. Requires root on Debian, and installs Incus."""
 
     name: str = "lab"
 
@@ -29,12 +29,12 @@ class Lab:
         edges: int = 0,
         listener: Listener = ignore_event,
     ) -> Environment:
-        """Create the lab's machines and secrets, or repair an incomplete lab. Converge it next.
+        """Create the lab's machines and secrets, or repair an incomplete lab. Call ``converge`` on the result next.
 
         Args:
-            like: The environment whose topology and settings it copies.
-            scale: A factor for the machine sizes, up to 1; by default, what fits this machine.
-            release: The Debian release; by default, that of ``like``.
+            like: The environment whose topology and settings the lab copies.
+            scale: A factor for the machine sizes, up to 1; by default, chosen so that the lab fits on this machine.
+            release: The Debian release; by default, the release of the ``like`` environment.
         """
         lab.Lab(self.name).up(
             load_environment(like),
@@ -51,9 +51,9 @@ class Lab:
         return environment
 
     def down(self, *, listener: Listener = ignore_event) -> None:
-        """Remove the lab's machines, network and files, if it exists."""
+        """Remove the lab's machines, network and files, if the lab exists."""
         lab.Lab(self.name).down(log_to(listener))
 
     def status(self) -> LabStatus:
-        """List its nodes, gateway addresses and shop URLs."""
+        """List the lab's nodes, gateway addresses and shop URLs."""
         return lab.Lab(self.name).status()

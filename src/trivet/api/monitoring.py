@@ -12,35 +12,35 @@ from trivet.api.environment import Environment
 
 
 class Cache:
-    """The page cache. A URL may be a path of the main domain."""
+    """The page cache. Where a method takes a URL, it also accepts a path on the main domain."""
 
     def __init__(self, environment: Environment) -> None:
         self._environment = environment
 
     def status(self) -> tuple[types.NodeCache, ...]:
-        """Return the hits and memory use of each node and edge."""
+        """Return the cache hits and memory use of each node and edge."""
         return operations.cache.cache_status(self._environment.description)
 
     def purge(
         self, *, urls: Sequence[str] = (), tags: Sequence[str] = (), everything: bool = False, force: bool = False
     ) -> dict[str, bool]:
-        """Purge pages, and return whether each node has done so. An unreachable node catches up later."""
+        """Purge pages, and return for each node whether it purged them. Unreachable nodes purge them later."""
         description = self._environment.description
         return operations.cache.purge_cache(description, tags=tags, urls=urls, everything=everything, force=force)
 
     def explain(self, url: str) -> types.CacheExplanation:
-        """Report whether a guest's page is cached, by which rule, and what purges it."""
+        """Report whether a page is cached for guests, which rule decides that, and what purges the page."""
         return operations.cache.explain_page(self._environment.description, url)
 
 
 class Metrics:
-    """Performance data, in the form that the commands print with ``--json``. Requires ``metrics_enabled``."""
+    """Performance data, as the commands print it with ``--json``. Requires ``metrics_enabled`` in the inventory."""
 
     def __init__(self, environment: Environment) -> None:
         self._environment = environment
 
     def summary(self, seconds: int = 3600, *, route: str = "") -> dict[str, Any]:
-        """Return the recent response times, routes and slow statements, or the profile of one route."""
+        """Return the recent response times, routes and slow SQL statements, or the profile of one route."""
         return operations.metrics.metrics(self._environment.description, seconds, route)
 
     def query(self, promql: str) -> list[dict[str, Any]]:
@@ -48,11 +48,11 @@ class Metrics:
         return operations.metrics.query(self._environment.description, promql)
 
     def errors(self, seconds: int = 86400) -> dict[str, Any]:
-        """Return the application's recent errors, grouped, with their stacks."""
+        """Return the application's recent errors, grouped, with their stack traces."""
         return operations.metrics.errors(self._environment.description, seconds)
 
     def trace(self, request_id: str) -> dict[str, Any]:
-        """Follow one request from HAProxy to its slow statements."""
+        """Return the trace of one request, from HAProxy to its slow SQL statements."""
         return operations.metrics.trace(self._environment.description, request_id)
 
     def profile(self, url: str) -> dict[str, Any]:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pages for signing in and out, people, tokens, passkeys and the audit log."""
+"""Pages for signing in and out, for managing users, tokens and passkeys, and for the audit log."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ VERIFIER_SUFFIX, VERIFIER_SECONDS = "-verifier", 600
 
 
 async def sign_in_page(request: Request, status: int = HTTPStatus.OK, refused: Refused | None = None) -> Response:
-    """Render the sign-in page. A link is consumed only by its button, so link previews do not use it up."""
+    """Render the sign-in page. A one-time link is redeemed by a button there, so link previews do not use it up."""
     code = request.query_params.get("code", "")
     return standalone_page(
         request, "sign-in", status, code=code, refused=refused, **await call_backend(request, "ways in")

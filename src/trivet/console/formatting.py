@@ -36,7 +36,10 @@ def sentence(cluster: Data, subject: str) -> str:
 
 
 def problems(cluster: Data) -> list[Data]:
-    """Return the unhealthy findings, broken ones first. ``slug`` is the action for the next command, if any."""
+    """Return a cluster's unhealthy findings, broken ones first.
+
+    Each finding gets a ``slug``: the console action that runs its suggested command, or empty if there is none.
+    """
     findings = []
     for item in (cluster["status"] or {}).get("findings", ()):
         command = current_spelling((item["next_command"] or "").removeprefix("trivet "))
@@ -54,7 +57,7 @@ def proof(backup: Data) -> str:
 
 
 def tree(environments: Iterable[Data]) -> list[Data]:
-    """Arrange a project's environments as a tree with ``children``. In a parent cycle, one becomes a root."""
+    """Nest a project's environments under their parents, as ``children``. A cycle is broken by making one a root."""
     items = list(environments)
     remaining = {item["id"]: item for item in items}
 
@@ -72,7 +75,7 @@ def tree(environments: Iterable[Data]) -> list[Data]:
 
 
 def ago(timestamp: float) -> str:
-    """Format a timestamp as an approximate age."""
+    """Format a timestamp as an approximate age, such as "5 min ago"."""
     minutes = int(time.time() - timestamp) // 60
     if minutes < 60:
         return f"{minutes} min ago" if minutes > 0 else "just now"

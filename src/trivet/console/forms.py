@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Action pages: show the form, then the plan, then redirect to the activity."""
+"""Pages that start an action: show its form, then its plan, then redirect to the activity that runs it."""
 
 from __future__ import annotations
 

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Host and origin checks for every request.
 
-Branch environments run untrusted code under the same domain, so browsers attach the console's cookie to their requests.
+Branch environments run untrusted code under the console's domain, so a browser attaches the console's cookie to
+requests that their pages send to the console.
 """
 
 from __future__ import annotations
@@ -27,7 +28,7 @@ HEADERS = {
 
 
 class Guard:
-    """Middleware that accepts only the console's own host, and form posts only from its own pages."""
+    """Middleware that rejects requests for another host name, and form posts that do not come from a console page."""
 
     def __init__(self, app: ASGIApp, address: str) -> None:
         self._app = app

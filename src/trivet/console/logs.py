@@ -17,7 +17,7 @@ from trivet.console_backend.wire import Data, Refused
 
 POLL_SECONDS = 0.4
 KEEP_ALIVE_SECONDS = 15.0
-"""Keep-alive interval, because the router closes idle connections."""
+"""The interval between keep-alive comments, which stop the grid machine's router from closing an idle stream."""
 
 
 async def _read_chunk(request: Request, offset: int) -> Data:
@@ -25,7 +25,7 @@ async def _read_chunk(request: Request, offset: int) -> Data:
 
 
 async def download(request: Request) -> Response:
-    """Stream the log as written so far."""
+    """Send an activity's log, as written so far, as plain text."""
 
     async def text(chunk: Data) -> AsyncIterator[str]:
         while chunk["lines"]:
@@ -36,12 +36,12 @@ async def download(request: Request) -> Response:
 
 
 async def follow(request: Request) -> Response:
-    """Stream ``lines`` events, each with the next offset as its ID, and a final ``end`` event."""
+    """Stream an activity's log as server-sent ``lines`` events, then ``end``. An event's ID is the next offset."""
     offset = parse_number(request.headers.get("last-event-id") or request.query_params.get("offset", "0"), "offset")
 
     async def events(chunk: Data) -> AsyncIterator[str]:
         next_keep_alive = 0.0
-        # Without an `end` event the client reconnects, and then receives the error.
+        # On a backend error, close without an `end` event: the client reconnects and then receives the error.
         with suppress(Refused):
             while True:
                 if chunk["lines"]:

@@ -15,7 +15,7 @@ from trivet.model.deprecated_commands import current_spelling
 from trivet.version import trivet_version
 
 MAX_WAIT_SECONDS = 500
-"""Must be shorter than the router's timeout."""
+"""The maximum of the ``wait`` query parameter. It must be below the timeout of the grid machine's router."""
 JSON = "application/json"
 _TEXT: Data = {"type": "string"}
 _PARAMETERS: dict[str, Data] = {
@@ -57,7 +57,7 @@ _SCHEMAS = {
 
 @dataclass(frozen=True, slots=True)
 class GetEndpoint:
-    """A GET endpoint."""
+    """A GET endpoint of the REST API, as described in the OpenAPI document."""
 
     path: str
     summary: str
@@ -102,7 +102,7 @@ def _get_operation(item: GetEndpoint) -> Data:
 
 
 def _action_operation(slug: str) -> Data:
-    """Describe an action's POST endpoint. Branches and clusters may use different commands with the same arguments."""
+    """Describe the POST endpoint for a slug, which a branch command and a cluster command may share."""
     forms = {name: form for name, form in FORMS.items() if form.slug == slug}
     first = next(iter(forms.values()))
     properties = {item.name: _property(item) for item in first.arguments}

@@ -24,7 +24,7 @@ REPORT_POLICY = "sandbox; default-src 'none'; style-src 'unsafe-inline'; frame-a
 
 
 async def chosen_cluster(request: Request) -> Data:
-    """Return all ``clusters``, and as ``place`` the one that the query selects, by default production."""
+    """Return template values: ``clusters`` (all) and ``place`` (the one in the query string, by default production)."""
     clusters = [item for item in (await call_backend(request, "environments"))["environments"] if item["cluster"]]
     clusters.sort(key=lambda item: item["branch"] != "production")
     chosen = request.query_params.get("environment") or clusters[0]["id"]
@@ -60,7 +60,7 @@ async def _activity(request: Request) -> Response:
     journal = await call_backend(request, "journal", **request.path_params)
     change = read_change(journal["lines"])
     chart = Markup(render_chart(change, time.time() if journal["running"] else None)) if change.attempts else ""
-    # A refresh omits the log, which has its own event stream.
+    # An htmx refresh omits the log, which the browser updates from a separate event stream.
     log = (
         None
         if "hx-request" in request.headers
@@ -78,7 +78,7 @@ async def _activity(request: Request) -> Response:
 
 
 async def _profiled_request_id(request: Request) -> str:
-    """Return the ID of the request that ``trivet debug profile`` sent, from the last line of its log."""
+    """Return the ID of the request that ``trivet debug profile`` sent, read from the end of the activity's log."""
     lines = (await call_backend(request, "log", offset=TAIL, **request.path_params))["lines"]
     return "".join(re.findall(r"trivet debug trace \S+ ([0-9a-f]{32})\b", "\n".join(lines))[-1:])
 

@@ -56,7 +56,7 @@ async def static(request: Request) -> Response:
 
 @cache
 def templates() -> Environment:
-    """Compile all templates up front, because a Trivet upgrade may remove their files."""
+    """Return the Jinja environment with all templates compiled, because a Trivet upgrade may remove their files."""
     environment = Environment(
         loader=PackageLoader("trivet.console"),
         autoescape=True,

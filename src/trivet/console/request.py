@@ -35,7 +35,7 @@ async def call_backend(request: Request, question: str, /, **values: Any) -> Dat
 
 
 def cookie(request: Request, purpose: str = "") -> str:
-    """Return the session cookie's value, or that of the cookie for ``purpose``."""
+    """Return a cookie's value. ``purpose`` is a suffix of the cookie's name; empty for the session cookie."""
     return request.cookies.get(_cookie_name(request) + purpose, "")
 
 
@@ -53,7 +53,11 @@ def on_grid(request: Request) -> bool:
 
 
 def _cookie_name(request: Request) -> str:
-    """Return the cookie name. Sibling hosts cannot set ``__Host-`` cookies; localhost shares cookies across ports."""
+    """Return the name of the session cookie.
+
+    On a grid machine, the ``__Host-`` prefix stops other subdomains from setting the cookie. On localhost, the name
+    includes the port, because browsers share cookies across ports.
+    """
     return "__Host-trivet" if on_grid(request) else f"trivet-{request.url.port}"
 
 

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The web server, which listens on loopback. The grid machine's service runs it with PORT ADDRESS SOCKET."""
+"""The console's web server, which listens on loopback.
+
+On a grid machine, systemd runs this module with three arguments: the port, the console's URL and the backend's socket.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +35,7 @@ def listening(port: int) -> socket.socket:
         listener = socket.create_server(("127.0.0.1", port))
     except OSError as error:
         raise InputError(f"cannot listen on port {port}: {error.strerror}", "choose another with --port") from error
-    # Otherwise a response's body is sent 40 ms after its headers.
+    # Without TCP_NODELAY, a response's body is sent 40 ms after its headers.
     listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     return listener
 

@@ -19,7 +19,7 @@ Values = Mapping[str, str]
 
 
 class Trait(StrEnum):
-    """A precondition of an action. The values are displayed to users, as what the action requires."""
+    """A precondition of an action. Each value completes the sentence "Requires ..." that users see."""
 
     BRANCH = "a branch environment"
     ACTIVE = "an active branch environment"
@@ -38,7 +38,7 @@ class Trait(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Argument:
-    """A form field, which is also a key of a REST request.
+    """An argument of an action: a field of the console form, and a key in the body of the REST request.
 
     Attributes:
         option: The command-line option; empty for a positional argument after the environment.
@@ -83,11 +83,11 @@ class Argument:
 
 @dataclass(frozen=True, slots=True)
 class Form:
-    """An action's button in the console and its path in the REST API.
+    """How an action is presented in the console (button and form) and in the REST API (path and arguments).
 
     Attributes:
         slug: The last segment of the REST path.
-        takes: The precondition.
+        takes: The precondition that the environment must meet.
         page: The page with the button: ``environment``, ``changes``, ``backups``, ``performance``, ``variables``
             or ``snapshots``.
         planned: Show a plan first if the action changes a cluster.
@@ -119,10 +119,11 @@ class Action:
         role: The minimum role.
         options: The options allowed over SSH, and whether each takes a value.
         added: Arguments that are always added, so that the command neither prompts nor writes a local file.
-        rest: Pass everything after the branch to the application unchanged.
-        branch: Whether it applies to a branch rather than to a project.
-        cluster: Whether it needs an inventory. These are not offered over SSH, which has no plans or activities.
-        from_parent: Whether it copies the parent's data, and so requires the role on the parent too.
+        rest: Pass all arguments after the branch name to the application unchanged.
+        branch: Whether the command applies to a branch rather than to a project.
+        cluster: Whether the command needs an inventory. Such commands are not offered over SSH, which cannot
+            show a plan or record an activity.
+        from_parent: Whether the command copies the parent's data, and so requires the role on the parent too.
     """
 
     role: str

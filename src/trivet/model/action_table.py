@@ -11,13 +11,13 @@ from trivet.model.size import SIZES
 from trivet.user_input import VARIABLE_NAME
 
 BRANCH, MERGE, ROLLBACK, RECOVER = "branch", "environment merge", "rollback", "recover"
-"""Actions that other modules refer to."""
+"""The keys of ``ACTIONS`` that other modules refer to."""
 
 _YES = ("--yes",)
 _LOG_OPTIONS = {**OUTPUT_OPTIONS, "--lines": VALUE, "-n": VALUE, "--follow": FLAG, "-f": FLAG}
 _RELATIONSHIP = {"--relationship": VALUE, "-r": VALUE}
 _PATH = r"(?![-/])(?!(.*/)?\.\.(/|$))[^\x00-\x1f\x7f-\x9f]+"
-"""Any relative path without ``..``, control characters or a leading dash."""
+"""Matches any relative path without ``..``, control characters or a leading dash."""
 _VARIABLE = Argument("name", "Name", "NAME, env:NAME, php:NAME or build:NAME.", pattern=VARIABLE_NAME)
 _NODE = Argument("node", "Node", "Leave empty for all nodes.", "--node", required=False, among="nodes")
 _BACKUP = Argument("backup", "Backup", "Leave empty for the latest.", "--backup", required=False, among="backups")
@@ -70,14 +70,14 @@ ACTIONS: Mapping[str, Action] = {
     "environment activate": Action(
         CONTRIBUTOR,
         from_parent=True,
-        form=Form("activate", "Activate", "Recreate its containers with its parent's data.", Trait.INACTIVE),
+        form=Form("activate", "Activate", "Recreate the environment with its parent's data.", Trait.INACTIVE),
     ),
     MERGE: Action(
         CONTRIBUTOR,
         form=Form(
             "merge",
             "Merge",
-            "Merge its code into another branch, and deploy that branch.",
+            "Merge this branch into another one, and deploy the result.",
             Trait.GIT,
             (Argument("target", "Into", among="branches"),),
             planned=True,
@@ -85,7 +85,9 @@ ACTIONS: Mapping[str, Action] = {
     ),
     "environment redeploy": Action(
         CONTRIBUTOR,
-        form=Form("redeploy", "Redeploy", "Run its hooks again with the current variables.", Trait.ACTIVE),
+        form=Form(
+            "redeploy", "Redeploy", "Run the environment's hooks again with the current variables.", Trait.ACTIVE
+        ),
     ),
     "environment sync": Action(
         CONTRIBUTOR,
@@ -94,7 +96,7 @@ ACTIONS: Mapping[str, Action] = {
         form=Form(
             "sync",
             "Sync",
-            "Merge its parent's code, or replace all its data with its parent's.",
+            "Merge the parent's code, or replace all of this environment's data with the parent's.",
             Trait.CHILD,
             (Argument("what", "What", choices=("code", "data")),),
             typed=True,
@@ -105,7 +107,7 @@ ACTIONS: Mapping[str, Action] = {
         form=Form(
             "snapshot",
             "Take a snapshot",
-            "Save all its current data under a name.",
+            "Save all of the environment's data as a named snapshot.",
             Trait.ACTIVE,
             (
                 Argument(
@@ -121,7 +123,7 @@ ACTIONS: Mapping[str, Action] = {
         form=Form(
             "restore-snapshot",
             "Restore a snapshot",
-            "Replace all its data with a snapshot.",
+            "Replace all of the environment's data with a snapshot.",
             Trait.ACTIVE,
             (Argument("name", "Snapshot", among="snapshots"),),
             "snapshots",
@@ -129,9 +131,9 @@ ACTIONS: Mapping[str, Action] = {
         ),
     ),
     "environment sleep": Action(
-        CONTRIBUTOR, {}, form=Form("sleep", "Pause", "Stop its containers until the next request.", Trait.AWAKE)
+        CONTRIBUTOR, {}, form=Form("sleep", "Pause", "Stop the environment until the next request.", Trait.AWAKE)
     ),
-    "environment wake": Action(CONTRIBUTOR, form=Form("wake", "Resume", "Start its containers.", Trait.ASLEEP)),
+    "environment wake": Action(CONTRIBUTOR, form=Form("wake", "Resume", "Start the environment.", Trait.ASLEEP)),
     "ssh": Action(CONTRIBUTOR, {}, rest=True),
     "logs": Action(CONTRIBUTOR, _LOG_OPTIONS),
     "relationships": Action(CONTRIBUTOR),
@@ -175,14 +177,24 @@ ACTIONS: Mapping[str, Action] = {
         ADMIN,
         {},
         added=_YES,
-        form=Form("deactivate", "Deactivate", "Remove its containers with all their data.", Trait.ACTIVE, typed=True),
+        form=Form(
+            "deactivate",
+            "Deactivate",
+            "Remove the environment's containers and all their data.",
+            Trait.ACTIVE,
+            typed=True,
+        ),
     ),
     "environment delete": Action(
         ADMIN,
         {},
         added=_YES,
         form=Form(
-            "delete", "Delete", "Remove it with all its data. The branch stays in Git.", Trait.BRANCH, typed=True
+            "delete",
+            "Delete",
+            "Remove the environment with all its data. The branch stays in Git.",
+            Trait.BRANCH,
+            typed=True,
         ),
     ),
     "redeploy": _cluster_action(

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The parts of ``trivet_application`` that the controller needs.
 
-The roles read the same dictionary. See docs/reference/application.md for all keys.
+The Ansible roles read the same dictionary. See docs/reference/application.md for all keys.
 """
 
 from __future__ import annotations
@@ -22,9 +22,9 @@ class Application:
 
     Attributes:
         health_page: The path that must return 200 for a node to receive requests.
-        secrets: The names of the secrets that it needs in ``trivet_secrets``.
-        probe: The probe's default workload, if any.
-        role: The Ansible role that installs it; None if it is installed by a deploy.
+        secrets: The names of the secrets that the application needs in ``trivet_secrets``.
+        probe: The default workload of the probe (Trivet's load generator), if any.
+        role: The Ansible role that installs the application; None if a deploy installs it.
     """
 
     name: str
@@ -43,7 +43,7 @@ class Application:
             raise InputError(f"{where}: trivet_application must be a dictionary of plain values")
         secrets = settings.get("secrets") or []
         if not isinstance(secrets, list) or not all(_NAME.fullmatch(str(name)) for name in secrets):
-            raise InputError(f"{where}: trivet_application.secrets must be a list of simple names")
+            raise InputError(f"{where}: trivet_application.secrets must be a list of names such as api_token")
         health_page = str(settings.get("health_page") or "")
         if not health_page.startswith("/"):
             raise InputError(

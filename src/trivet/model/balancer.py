@@ -19,7 +19,7 @@ FAILURES = "trivet_balancer_check_failures"
 TIMEOUT = "trivet_balancer_check_timeout_seconds"
 VARIABLES = (ADDRESSES, NETWORKS, INTERVAL, FAILURES, TIMEOUT)
 MAX_DETECTION_SECONDS = 600
-"""A drain expires, so the balancer must stop using the node well before then."""
+"""Upper limit for detecting a drained node. A drain expires, so the balancer must stop using the node well before."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,7 +27,8 @@ class Checks:
     """The health check settings of a load balancer.
 
     Attributes:
-        failures: Consecutive failed checks that take a node out of service. At most as many bring it back.
+        failures: The number of consecutive failed checks that take a node out of service. The balancer must not
+            need more successful checks than this to put the node back.
     """
 
     interval_seconds: int = 15
@@ -36,12 +37,12 @@ class Checks:
 
     @property
     def notice_seconds(self) -> int:
-        """The maximum time until the balancer detects that a node was drained or is back."""
+        """The maximum time until the balancer detects that a node was drained or is back in service."""
         return self.interval_seconds * self.failures + self.timeout_seconds
 
     @property
     def dead_seconds(self) -> int:
-        """The maximum time that it keeps sending traffic to a dead node, where every check runs into its timeout."""
+        """The maximum time that the balancer keeps sending traffic to a dead node, on which every check times out."""
         return (self.interval_seconds + self.timeout_seconds) * self.failures
 
     @property
@@ -51,7 +52,7 @@ class Checks:
 
     @classmethod
     def from_variables(cls, variables: Mapping[str, Any], where: str) -> Checks:
-        """Read the settings from inventory variables. Raise an InputError if they are invalid or too slow."""
+        """Read the settings from inventory variables. Raise an InputError if invalid or if detection takes too long."""
         defaults = cls()
         checks = cls(
             _positive_integer(variables, INTERVAL, defaults.interval_seconds, where),
@@ -73,7 +74,7 @@ class Balancer:
 
     Attributes:
         addresses: The addresses that customers connect to.
-        networks: The source networks of its connections and health checks.
+        networks: The networks that the balancer's connections and health checks come from.
     """
 
     addresses: tuple[str, ...]

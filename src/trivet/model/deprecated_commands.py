@@ -27,11 +27,11 @@ DEPRECATED_COMMANDS = {
     "alert test": "test alert",
     "mail test": "test mail",
 }
-"""The current spelling of each."""
+"""Maps each deprecated command to its current spelling."""
 
 
 def current_spelling(command: str) -> str:
-    """Return a command line, without ``trivet``, as it is spelled now."""
+    """Replace a deprecated command with its current spelling, in a command line without the leading ``trivet``."""
     for deprecated, current in DEPRECATED_COMMANDS.items():
         if f"{command} ".startswith(f"{deprecated} "):
             return current + command.removeprefix(deprecated)

@@ -45,15 +45,15 @@ class ExecTransport:
     """A program that runs commands in a node without SSH.
 
     Attributes:
-        program: Its argv. It accepts ``-t`` (terminal) or ``-T`` (none), followed by ``--`` and the command.
-        machine: The machine that runs the program; None for this one.
+        program: The program's argv. It must accept ``-t`` (terminal) or ``-T`` (none), then ``--`` and the command.
+        machine: The machine that runs the program; None for the local machine.
     """
 
     program: tuple[str, ...]
     machine: Node | None = None
 
     def command(self, words: Sequence[str], *, terminal: bool) -> list[str]:
-        """Return the argv that runs a command in the node. Its last argument is a shell line."""
+        """Return the argv that runs a command in the node. The command is quoted and passed to ``sh -c``."""
         return [*self.program, "-t" if terminal else "-T", "--", "sh", "-c", shlex.join(words)]
 
 
@@ -62,9 +62,9 @@ class Node:
     """One machine of an environment.
 
     Attributes:
-        node_id: Numbered from 1; web nodes from 11. A service node is the home of the gateway address of its number.
-        address: Its private IPv4 address.
-        variables: Its inventory variables.
+        node_id: Numbered from 1; web nodes from 11. Service node N normally holds the Nth gateway address.
+        address: The node's private IPv4 address.
+        variables: The node's inventory variables.
         in_service: False for a web node that is being added or removed, and so is not an HAProxy backend.
         door: The transport for a node that is not reached over SSH.
     """
@@ -94,14 +94,14 @@ class Environment:
     Attributes:
         inventory: The inventory directory or file.
         nodes: The service nodes, which run all services and are members of every cluster.
-        gateways: One address per service node; empty behind a load balancer.
-        domains: The host names that it serves, the main one first.
+        gateways: The floating IP addresses for customers, one per service node; empty behind a load balancer.
+        domains: The shop's host names, the main one first.
         web_nodes: The nodes that run only nginx and PHP-FPM, ordered by id.
         terms: The services' settings, such as ports, paths and names.
-        application: None if the inventory defines none.
-        grid: The first grid machine, which receives pushes; None if there is none.
-        balancer: None if customers connect to the gateway addresses.
-        edges: Caches in other locations. Their ``node_id`` is 0.
+        application: The parsed ``trivet_application``; None if the inventory defines none.
+        grid: The first grid machine, which receives Git pushes; None if there is none.
+        balancer: The external load balancer; None if customers connect to the gateway addresses.
+        edges: The machines that cache pages in other locations. Their ``node_id`` is 0.
     """
 
     name: str
@@ -130,7 +130,7 @@ class Environment:
 
     @property
     def proxies(self) -> tuple[Node, ...]:
-        """The nodes whose HAProxy the application uses. A hold or release must apply to all of them."""
+        """The nodes whose HAProxy the application uses. Requests must be held and resumed on all of these nodes."""
         return self.nodes + tuple(node for node in self.web_nodes if node.in_service)
 
     @property
@@ -142,12 +142,12 @@ class Environment:
 
     @property
     def branch(self) -> str:
-        """The branch name in Magento Cloud terms. Project files and Magento's tools recognize ``production`` by it."""
+        """The Magento Cloud branch name, which project files and Magento's tools use to detect production."""
         return str(self.variables.get("trivet_branch", self.name))
 
     @property
     def provider(self) -> str:
-        """The provider that resizes its machines."""
+        """The name of the hosting provider that resizes the environment's machines."""
         return str(self.variables.get("trivet_provider", "none"))
 
     @property
@@ -162,17 +162,17 @@ class Environment:
 
     @property
     def probe_contract(self) -> str | None:
-        """The probe's default workload, if the application defines one."""
+        """The default workload of the probe (Trivet's load generator), if the application defines one."""
         return self.application.probe if self.application else None
 
     @property
     def php_source(self) -> PackageSource | None:
-        """The repository for PHP versions that Debian does not ship."""
+        """The apt repository for PHP versions that Debian does not ship; None if none is configured."""
         return package_sources.php_source(self.variables, self.inventory)
 
     @property
     def database_source(self) -> PackageSource | None:
-        """The repository of the MariaDB series; None if it comes from Debian."""
+        """The apt repository that supplies MariaDB; None if MariaDB comes from Debian."""
         return package_sources.database_source(self.variables, self.inventory)
 
     def terms_on(self, release: str) -> SettingValues:
@@ -230,7 +230,7 @@ class Environment:
 
 
 def _service_settings(machines: tuple[Node, ...], where: str) -> SettingValues:
-    """Return the service settings, which must match on all nodes: each uses its own to reach the others."""
+    """Return the service settings, and check that nodes agree: a node uses its own settings to reach the others."""
     per_node = []
     for node in machines:
         try:
@@ -292,7 +292,7 @@ def _domains(variables: Mapping[str, Any], where: str) -> tuple[str, ...]:
 
 
 def _list_hint(value: Any) -> str:
-    """Return a hint that shows a string as the list that was probably intended."""
+    """Return an error message suffix that rewrites a string as the YAML list that was probably intended."""
     return f": [{', '.join(value.replace(',', ' ').split())}]" if isinstance(value, str) and value.strip() else ""
 
 
@@ -327,7 +327,7 @@ def _parse_node(name: str, variables: Mapping[str, Any], where: str) -> Node:
 
 def _web_nodes(listing: Mapping[str, Any], host_variables: Mapping[str, Any], where: str) -> tuple[Node, ...]:
     out_of_service = {name for group in GROUPS_OUT_OF_SERVICE for name in _hosts_of(listing, group)}
-    # Some inventories list a host both in its state's group and in the parent group.
+    # Some inventories list a host both in trivet_web and in a child group, such as trivet_web_joining.
     names = dict.fromkeys(_hosts_of(listing, WEB_GROUP))
     nodes = [
         replace(_parse_node(name, host_variables[name], where), in_service=name not in out_of_service) for name in names
@@ -361,7 +361,7 @@ def _check_machines(machines: tuple[Node, ...], where: str) -> None:
 def _check_grid(
     listing: Mapping[str, Any], host_variables: Mapping[str, Any], nodes: tuple[Node, ...], where: str
 ) -> None:
-    """Check that grid machines have unique addresses and are not nodes: the first holds the keys to all nodes."""
+    """Check that grid machines have unique addresses and are not nodes, as the first one has SSH keys for all nodes."""
     names = dict.fromkeys(_hosts_of(listing, GRID_GROUP))
     taken = {address: node.name for node in nodes for address in (node.address, node.ssh_host)}
     for name in names:
@@ -374,7 +374,7 @@ def _check_grid(
 
 
 def _grid_address(name: str, variables: Mapping[str, Any], machines: int, where: str) -> str:
-    """Return a grid machine's address. A single machine may use a host name; several need IPv4 for routing."""
+    """Return a grid machine's address. It must be IPv4, for routing, unless the grid has only one machine."""
     raw = variables.get("trivet_address")
     if raw in (None, "") or "{{" in str(raw):
         raw = variables.get("ansible_host", name)
@@ -382,7 +382,7 @@ def _grid_address(name: str, variables: Mapping[str, Any], machines: int, where:
 
 
 def _grid(listing: Mapping[str, Any], host_variables: Mapping[str, Any]) -> Node | None:
-    """Return the first grid machine, which receives pushes, or None."""
+    """Return the first grid machine, which receives Git pushes, or None if there is no grid."""
     for name in _hosts_of(listing, GRID_GROUP):
         variables = host_variables.get(name, {})
         return Node(name, 0, str(variables.get("ansible_host", name)), variables)
@@ -390,7 +390,7 @@ def _grid(listing: Mapping[str, Any], host_variables: Mapping[str, Any]) -> Node
 
 
 def _edges(listing: Mapping[str, Any], host_variables: Mapping[str, Any], where: str) -> tuple[Node, ...]:
-    """Return the edges. Each needs its own machine, because its HAProxy would replace that of a node."""
+    """Return the edge cache machines. An edge cannot share a machine, because its HAProxy would replace a node's."""
 
     def machine(name: str) -> Node:
         variables = host_variables.get(name, {})
@@ -401,7 +401,9 @@ def _edges(listing: Mapping[str, Any], host_variables: Mapping[str, Any], where:
     for edge in edges:
         endpoint = (edge.address, edge.variables.get("ansible_port"))
         if same := [other.name for other in others if (other.address, other.variables.get("ansible_port")) == endpoint]:
-            raise InputError(f"{where}: {edge.name} in {EDGE_GROUP} shares a machine with {same[0]}; it needs its own")
+            raise InputError(
+                f"{where}: {edge.name} in {EDGE_GROUP} shares a machine with {same[0]}; an edge needs its own machine"
+            )
         others.append(edge)
     return edges
 
@@ -426,7 +428,7 @@ def _gateway_mode(variables: Mapping[str, Any], where: str) -> str:
 
 
 def _balancer(variables: Mapping[str, Any], machines: tuple[Node, ...], where: str) -> Balancer | None:
-    """Return the load balancer, if any. Reject addresses of the other gateway mode, which nothing would serve."""
+    """Return the load balancer, if any. Reject address variables that the configured gateway mode does not use."""
     if _gateway_mode(variables, where) == ARP:
         if variables.get(BALANCER_ADDRESSES, []) != []:
             raise InputError(

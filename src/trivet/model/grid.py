@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from trivet.errors import InputError
 
 FIRST = ""
-"""Identifies the first machine, which hosts Git, builds and routing. A single-machine grid needs no name."""
+"""Identifies the first grid machine, which hosts Git, builds and routing. Empty, so a single machine needs no name."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,8 +59,8 @@ class MachineState:
     Attributes:
         member: The machine's identifier.
         memory_mib: Total memory; 0 if it is unreachable.
-        free_mib: Unused memory.
-        evacuated: Whether it must not host environments.
+        free_mib: The machine's unused memory.
+        evacuated: Whether the machine was evacuated, and so must not host environments.
     """
 
     member: str
@@ -76,8 +76,8 @@ class MachineState:
 def choose_machine(machines: Sequence[MachineState], needed_mib: int, source_machine: str | None = None) -> str:
     """Choose the machine for a new environment.
 
-    A copy stays on its source's machine if that has enough free memory, because it is copy-on-write there. Otherwise
-    the machine with the most free memory is chosen.
+    A copy of an environment stays on the source's machine if that has enough free memory, because a local copy is
+    copy-on-write. Otherwise the machine with the most free memory is chosen.
 
     Args:
         source_machine: The machine of the environment that is copied.

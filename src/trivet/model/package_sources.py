@@ -22,7 +22,7 @@ from trivet.paths import cache_directory, ensure_directory
 PHP_SOURCE, DATABASE_SOURCE = "php_source", "database_source"
 SETTINGS = (PHP_SOURCE, DATABASE_SOURCE)
 PHP_VERSIONS = ("8.1", "8.2", "8.3", "8.4", "8.5")
-"""The versions that a release can run on."""
+"""The PHP versions that an application release can run on."""
 DOWNLOAD_SECONDS = 30
 MAX_KEY_BYTES = 2**20
 
@@ -55,7 +55,7 @@ PRESETS = {
 
 @dataclass(frozen=True)
 class AptPaths:
-    """Where a machine stores the apt configuration of a source."""
+    """The paths of the apt configuration files for one package source."""
 
     sources: str
     key: str
@@ -76,12 +76,12 @@ class PackageSource:
 
     Attributes:
         address: URL of the repository.
-        key: The local file with its public key.
-        suite: The Debian release that its packages are built for.
-        versions: The PHP versions that it supplies.
-        fingerprint: The only key in the file to trust. If empty, all of them are trusted.
+        key: The local file with the repository's public key.
+        suite: The Debian release that the packages are built for.
+        versions: The PHP versions that the repository supplies.
+        fingerprint: The fingerprint of the only key to trust. If empty, all keys in the file are trusted.
         key_url: Where the key is downloaded from when the file is missing or the key expires soon.
-        series: The MariaDB series that it supplies; empty for a PHP source.
+        series: The MariaDB series that the repository supplies; empty for a PHP source.
     """
 
     address: str
@@ -95,22 +95,22 @@ class PackageSource:
 
     @property
     def line(self) -> str:
-        """Its line in ``sources.list``."""
+        """The repository's entry in ``sources.list`` format."""
         return f"deb [signed-by={self.key.resolve()}] {self.address} {self.suite} {self.component}"
 
     @property
     def setting(self) -> str:
-        """The inventory variable that defines it."""
+        """The name of the inventory variable that defines this repository."""
         return DATABASE_SOURCE if self.series else PHP_SOURCE
 
     @property
     def host(self) -> str:
-        """The host name by which apt preferences identify it."""
+        """The repository's host name, which apt preferences use as its origin."""
         return urlsplit(self.address).hostname or ""
 
     @property
     def required_packages(self) -> dict[str, str]:
-        """The packages that it must provide, each with its version prefix, excluding the epoch."""
+        """The packages that the repository must provide, each mapped to its version prefix without the epoch."""
         if self.series:
             return {"mariadb-server": f"{self.series}.", "mariadb-backup": f"{self.series}."}
         debian_version = debian.RELEASES[self.suite].php
@@ -118,14 +118,14 @@ class PackageSource:
 
     @property
     def preferences(self) -> str:
-        """Its apt preferences. The first record that matches a package version applies (apt_preferences(5)).
+        """The content of the apt preferences file. The first matching record applies (apt_preferences(5)).
 
         At priority 100, a package is installed from the source only if Debian has none of that name.
         """
         origin = f'origin "{self.host}"'
         if self.series:
             records = [
-                # By version: an installed server keeps its series even if the source is unreachable.
+                # Pin by version, so that an installed server keeps its series even if the source is unreachable.
                 ("mariadb-* libmariadb*", f"version 1:{self.series}.*", 600),
                 ("mariadb-server* mariadb-client* mariadb-backup", "version *", -1),
                 ("galera-*", origin, 600),
@@ -138,7 +138,7 @@ class PackageSource:
         return "\n".join(f"Package: {names}\nPin: {pin}\nPin-Priority: {value}\n" for names, pin, value in records)
 
     def apt_files(self) -> dict[str, bytes]:
-        """Return the key, preferences and sources files by path, in an order that is safe to write."""
+        """Return the content of the key, preferences and sources files by path, in the order to write them."""
         paths, keys = apt_paths(self.setting), self._usable_keys()
         lines = [f"# Written by Trivet from {self.setting}, for {self.series or ', '.join(self.versions)}."]
         if expires := _expiry(keys):
@@ -171,7 +171,7 @@ class PackageSource:
         try:
             return self._download()
         except InputError:
-            # Publishers extend a key's expiry. Until the download succeeds, `trivet status` warns about it.
+            # The publisher may have extended the key. Until a download succeeds, `trivet status` warns of the expiry.
             return cached
 
     def _stored_keys(self) -> list[SigningKey]:
@@ -273,12 +273,16 @@ class MissingSeries:
 
 
 def missing_series(variables: Mapping[str, Any], release: debian.Release) -> MissingSeries | None:
-    """Return the problem if nodes on a Debian release have no source for the inventory's MariaDB series."""
+    """Return the problem and its remedy if no repository has the inventory's MariaDB series for a Debian release."""
     series, preset = SERIES.read(variables.get(SERIES.name, release.mariadb)), PRESETS[DATABASE_SOURCE].name
     source, in_preset = variables.get(DATABASE_SOURCE), preset_has_series(series, release)
     if series == release.mariadb or (source and (source != preset or in_preset)):
         return None
-    reason = "MariaDB's own repository has no older series for it" if source else f"{DATABASE_SOURCE} is not set"
+    reason = (
+        "MariaDB's own repository has no older series for that Debian release"
+        if source
+        else f"{DATABASE_SOURCE} is not set"
+    )
     problem = f"{SERIES.name} is {series}, but Debian {release.version} has MariaDB {release.mariadb} and {reason}"
     if in_preset:
         return MissingSeries(problem, f"add this line to the inventory: {DATABASE_SOURCE}: {preset}")
@@ -295,7 +299,7 @@ def php_versions(release: debian.Release, source: PackageSource | None) -> tuple
 
 
 def key_files(variables: Mapping[str, Any], inventory: Path) -> dict[str, Path]:
-    """Return the absolute ``key_file`` of each setting that has one."""
+    """Return the absolute path of ``key_file`` for ``php_source`` and ``database_source``, where it is set."""
     directory = inventory.parent if inventory.is_file() else inventory
     return {
         setting: (directory / Path(str(value["key_file"])).expanduser()).absolute()
@@ -305,7 +309,7 @@ def key_files(variables: Mapping[str, Any], inventory: Path) -> dict[str, Path]:
 
 
 def with_key_files(variables: Mapping[str, Any], files: Mapping[str, Path]) -> dict[str, Any]:
-    """Return a copy of the variables in which each setting's ``key_file`` is replaced."""
+    """Return a copy of the variables with the ``key_file`` of each package source set to its path in ``files``."""
     return {**variables, **{setting: {**variables[setting], "key_file": str(file)} for setting, file in files.items()}}
 
 
@@ -322,7 +326,7 @@ FIELDS = {
     "fingerprint": (r" *([0-9A-Fa-f] *){40}", "the 40 hex digits of the key's fingerprint, in quotes"),
     "component": (r"[A-Za-z0-9][\w./+-]*", "one component, such as main"),
 }
-"""Pattern and description of each text field of a source."""
+"""The regular expression and the description for error messages, for each text field of a package source."""
 
 
 def _parse_source(setting: str, variables: Mapping[str, Any], inventory: Path, series: str) -> PackageSource | None:
@@ -342,7 +346,7 @@ def _parse_source(setting: str, variables: Mapping[str, Any], inventory: Path, s
     fields = {"component": "main", **value}
     for name, (pattern, description) in FIELDS.items():
         if not (isinstance(fields.get(name), str) and re.fullmatch(pattern, fields[name], re.ASCII)):
-            # An address may contain a password.
+            # Do not print an invalid address, because it may contain a password.
             shown = "missing" if name not in fields else "invalid" if name == "address" else repr(fields[name])
             raise InputError(f"{where}.{name} is {shown}; it must be {description}")
     source = PackageSource(

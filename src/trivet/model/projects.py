@@ -32,9 +32,9 @@ class GitProject:
     """A Git repository and its settings.
 
     Attributes:
-        branches: The target environment by branch.
+        branches: Maps each branch to the environment that it deploys to.
         keys: (user name, public SSH key) pairs. A user may have several keys.
-        integration: Whether every other branch gets its own environment on the grid machine.
+        integration: Whether each branch that is not in ``branches`` gets its own environment on the grid machine.
         roles: Roles by user and branch.
         origin: The URL of an upstream repository whose pushes are mirrored; empty for none.
     """
@@ -120,7 +120,7 @@ def _parse_key(item: Any, where: str) -> tuple[str, str]:
 
 
 def _check_unique(projects: Mapping[str, GitProject], where: str) -> None:
-    """Check that each key belongs to one user, since it identifies them, and each environment to one project."""
+    """Check that no two users share an SSH key, and that no two projects deploy to the same environment."""
     owners: dict[str, str] = {}
     for project in projects.values():
         for name, key in project.keys:

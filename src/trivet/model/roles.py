@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Project roles: Magento Cloud's three, plus operator. Each role includes the rights of the previous ones."""
+"""The roles of users in a project: viewer, contributor and admin, as in Magento Cloud, plus operator.
+
+Each role includes the rights of the roles before it.
+"""
 
 from __future__ import annotations
 
@@ -14,24 +17,25 @@ environments and sets variables. An operator changes machines and restores backu
 EVERY_BRANCH = "*"
 
 Roles = Mapping[str, Mapping[str, str]]
-"""Roles by user, then by branch. ``*`` matches every other branch."""
+"""Roles by user, then by branch. The branch ``*`` matches every branch that is not listed."""
 
 USER_VARIABLE = "TRIVET_PUSHER"
-"""Passes the acting user's name from the client's connection to the Git hook."""
+"""The environment variable that passes the connected user's name to the Git hook."""
 _ADMINISTRATOR_PREFIX = "administrator:"
 
 
 class Administrator(str):
     """A user with all rights: root on a grid machine or controller, or a mirrored upstream repository.
 
-    It is a type rather than a naming convention, because an ordinary user's name may be any email address.
+    Administrators are marked by this type, not by a special name, because an ordinary user's name may be any email
+    address.
     """
 
     __slots__ = ()
 
 
 def encode_user(user: str) -> str:
-    """Encode a user for another local process. Reject an ordinary name that would decode as an administrator."""
+    """Encode a user name for another local process. Reject an ordinary name that would decode as an administrator."""
     if isinstance(user, Administrator):
         return f"{_ADMINISTRATOR_PREFIX}{user}"
     if user.startswith(_ADMINISTRATOR_PREFIX):

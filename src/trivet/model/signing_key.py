@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 
 SIGNATURE, PUBLIC_KEY, SUBKEY = 2, 6, 14
-"""Packet types."""
+"""OpenPGP packet types."""
 CREATED, LIFETIME, ISSUER, KEY_FLAGS, ISSUER_FINGERPRINT = 2, 9, 16, 27, 33
 """Subpacket types of a signature."""
 SELF_SIGNATURES = (0x10, 0x11, 0x12, 0x13, 0x18)
@@ -29,7 +29,7 @@ class SigningKey:
 
     Attributes:
         fingerprint: The primary key's fingerprint, in upper case.
-        expires: When it can no longer sign; None if never.
+        expires: When the key can no longer sign; None if it never expires.
         content: A binary keyring with only this key.
     """
 
@@ -46,7 +46,7 @@ class _Packet:
 
 
 def read_keys(content: bytes) -> list[SigningKey]:
-    """Parse a binary or ASCII-armored file. Raise a ValueError unless it contains version 4 public keys."""
+    """Return the keys in a binary or ASCII-armored file. Raise a ValueError unless they are version 4 public keys."""
     if blocks := ARMOR.findall(content):
         content = b"".join(base64.b64decode(block) for block in blocks)
     try:
@@ -76,7 +76,7 @@ def _packets(content: bytes) -> Iterator[_Packet]:
 
 
 def _length(content: bytes, start: int) -> tuple[int, int]:
-    """Decode the length at an offset. Return it with the offset that follows."""
+    """Decode the OpenPGP length field at offset ``start``. Return the length and the offset after the field."""
     first = content[start]
     if first < 192:
         return first, start + 1
@@ -86,7 +86,7 @@ def _length(content: bytes, start: int) -> tuple[int, int]:
 
 
 def _split(packets: list[_Packet], *kinds: int) -> list[list[_Packet]]:
-    """Split packets into groups that each start with a packet of one of these types."""
+    """Split packets into groups, starting a new group at each packet whose type is in ``kinds``."""
     starts = [index for index, packet in enumerate(packets) if packet.kind in kinds]
     return [packets[start:end] for start, end in zip(starts, [*starts[1:], len(packets)], strict=False)]
 

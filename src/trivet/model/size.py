@@ -13,7 +13,7 @@ class Size:
     """The resources of each node in a cluster.
 
     Attributes:
-        name: The cluster's total CPUs at scale 1, such as "6" or "12".
+        name: The total CPUs of the three nodes, such as "6" or "12". A scaled-down lab size keeps the name.
     """
 
     name: str
@@ -47,7 +47,7 @@ def matches_size(cpus: int, memory_mib: int, size: Size) -> bool:
 
 
 def session_memory_mib(memory_mib: int) -> int:
-    """Return the Redis session memory of a node.
+    """Return the memory limit of the Redis session store, in MiB, for a node with this much memory.
 
     Must match ``redis_session_maxmemory_mib`` in plugins/filter/sizing.py, which a test checks.
     """
@@ -62,7 +62,7 @@ def size_named(name: str) -> Size:
 
 
 def scaled(size: Size, scale: float, cpu_limit: int | None = None) -> Size:
-    """Shrink a size by a factor (0 < scale ≤ 1) and cap its CPUs at ``cpu_limit``, to fit a lab on its host."""
+    """Shrink a size by a factor (0 < scale ≤ 1) and cap its CPUs at ``cpu_limit``, so that a lab fits on its host."""
     if not 0 < scale <= 1:
         raise InputError(f"--scale is {scale}; it must be greater than 0 and at most 1")
     cpus = max(1, round(size.cpus * scale))
