@@ -20,6 +20,8 @@ from pathlib import Path
 
 FILE = Path("tests/results.tsv")
 PASSED, FAILED = "passed", "failed"
+MAX_NEXT_SECONDS = 1800
+"""CI runs ``next`` after the usual parts, within a time limit. Longer pieces are left to ``stale``."""
 NEVER_COVERED = (str(FILE), "*.md", "docs/*", "changelogs/*", "tests/unit/*", "tools/pages/*", "tools/surface/*")
 COVERED_BY_ALL = ("docs/examples/*", "molecule/shared/*", "tests/applications/*")
 TEST_FILES = "*/test_*.py"
@@ -149,7 +151,8 @@ def main() -> int:
         case "status":
             return 0 if print_status(directories) else 1
         case "next":
-            print(by_urgency(directories)[0][0])
+            too_long = {piece for piece, result in read().items() if int(result.seconds) > MAX_NEXT_SECONDS}
+            print(min((piece for piece, _ in by_urgency(directories)), key=too_long.__contains__))
         case "stale":
             print(*(piece for piece, piece_state in by_urgency(directories) if piece_state is not State.CURRENT))
         case "commit":

@@ -110,6 +110,12 @@ def test_next_selects_failed_then_changed_tests_then_the_oldest(repository):
         assert repository.test("next") == 0 and repository.pieces == [expected]
 
 
+def test_next_skips_a_piece_that_is_too_long_for_ci(repository):
+    repository.write("tests/results.tsv", FILES["tests/results.tsv"] + "a/1\tHEAD\tfailed\t1801\t2020\n")
+    repository.commit()
+    assert repository.test("next") == 0 and repository.pieces == ["b/1"]
+
+
 def test_a_result_of_an_unknown_commit_is_stale(repository):
     repository.write("tests/results.tsv", FILES["tests/results.tsv"] + "a/1\t0123456789\tpassed\t1\t2020\n")
     assert repository.test("--status") == 1 and re.search(r"a/1 .* code changed since", repository.output)
