@@ -23,7 +23,7 @@ from trivet.changes.rollout.rotations import Rotations
 from trivet.changes.run.events import Replanned, Reported, RunStarted, StepEnded, StepStarted
 from trivet.changes.run.report import ReportWriter
 from trivet.changes.run.stop import StopRequest
-from trivet.errors import ChangeHalted, ChangeStopped, InputError, LeaseHeld, RemoteError
+from trivet.errors import ChangeHalted, ChangeStopped, InputError, LeaseHeld, RemoteError, TrivetError
 from trivet.model import Node
 
 RESIZE = change_of(Kind.RESIZE)
@@ -175,6 +175,22 @@ def test_every_failed_step_can_be_resumed_rolled_back_or_aborted(step: Step, ver
     assert world.recorded == {"resume": "12", "rollback": "6", "abort": "6"}[verb]
 
 
+@pytest.mark.parametrize(
+    ("kind", "error", "expected"),
+    [
+        (Kind.RESIZE, ChangeHalted("slow", "uptime"), "uptime; then trivet rollout resume test, or rollback"),
+        (Kind.PATCH, RemoteError("slow", "uptime"), "uptime; then trivet rollout resume test, or abort"),
+        (Kind.PATCH, RemoteError("slow"), "trivet rollout status test; then trivet rollout resume test, or abort"),
+        (Kind.RESIZE, ChangeHalted("slow", "trivet rollout abort test"), "trivet rollout abort test"),
+        (Kind.RESIZE, LeaseHeld("locked", "wait"), "wait"),
+    ],
+)
+def test_a_halt_says_how_to_continue(kind: Kind, error: TrivetError, expected: str) -> None:
+    with pytest.raises((ChangeHalted, LeaseHeld)) as raised:
+        rotations(World(fails={("node-2", Step.START): error})).apply(change_of(kind))
+    assert raised.value.next_command == expected
+
+
 def test_unfinished_change_blocks_a_second_one() -> None:
     world = World(fails={("node-2", Step.DRAIN): RemoteError("no answer")})
     with pytest.raises(ChangeHalted):
@@ -243,8 +259,9 @@ def test_refuses_replacement_if_provider_cannot_keep_the_address() -> None:
 
 def test_next_node_requires_a_fresh_health_check() -> None:
     world = World(then={("node-2", Step.SOAK): lambda world: setattr(world.machines["node-3"], "broken", True)})
-    with pytest.raises(ChangeHalted, match="no longer healthy: node-3: web: does not answer"):
+    with pytest.raises(ChangeHalted, match="no longer healthy: node-3: web: does not answer") as raised:
         rotations(world).apply(RESIZE)
+    assert raised.value.next_command == "trivet status test; then trivet rollout resume test, or rollback"
     assert world.steps == all_steps("node-2")
     assert world.recorded == "6"
     world.machines["node-3"].broken = False

@@ -303,7 +303,7 @@ class Engine:
         if reasons:
             raise ChangeHalted(
                 f"{self._environment.name} is no longer healthy: {'; '.join(reasons[:MAX_REASONS_SHOWN])}",
-                f"trivet status {self._environment.label}",
+                self._then_resume(f"trivet status {self._environment.label}"),
             )
         order = order_nodes({name: view.roles[name] for name in view.roles if name in remaining})
         planned = [node.name for node in self.report.plan.nodes if node.name in remaining]
@@ -394,13 +394,19 @@ class Engine:
 
     def _halt_error(self, error: TrivetError, name: str, step: Step, outcome: str) -> TrivetError:
         error_type = type(error) if isinstance(error, ChangeStopped | LeaseHeld) else ChangeHalted
-        label = self._environment.label
-        alternative = "rollback" if self._change.kind is Kind.RESIZE else "abort"
+        command = error.next_command
+        if not command:
+            command = self._then_resume(f"trivet rollout status {self._environment.label}")
+        elif "trivet rollout " not in command and not isinstance(error, LeaseHeld):
+            command = self._then_resume(command)
         return error_type(
-            f"{name}: {labels.label(step)}: {error.message} ({outcome}; journal: {self._journal.id})",
-            error.next_command
-            or f"trivet rollout status {label}; then trivet rollout resume {label}, or {alternative}",
+            f"{name}: {labels.label(step)}: {error.message} ({outcome}; journal: {self._journal.id})", command
         )
+
+    def _then_resume(self, command: str) -> str:
+        """Append the ways to finish the halted rollout to a next command."""
+        alternative = "rollback" if self._change.kind is Kind.RESIZE else "abort"
+        return f"{command}; then trivet rollout resume {self._environment.label}, or {alternative}"
 
     def _log(self, name: str, text: str) -> None:
         self._listener(Progressed(name, text))
