@@ -28,6 +28,7 @@ from trivet.node.services.database import clients
 from trivet.node.services.database import collect as database
 from trivet.node.services.database.election import MemberReport, elect, is_known_uuid, start_mode
 from trivet.node.services.database.facts import DatabaseFacts
+from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 from trivet.node.specs import database as contract
 
 TIMEOUT_SECONDS = 5.0
@@ -56,37 +57,23 @@ CLOSE_POLL_SECONDS = 0.15
 STOP_POLL_SECONDS = 0.5
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("database", help="manage the local MariaDB").add_subparsers(required=True)
-    commands.add_parser("status", help="print its status").set_defaults(run=run_status)
-    commands.add_parser("report", help="print its election report (read-only)").set_defaults(run=run_report)
-    settle = commands.add_parser("settle", help="stop a server that has no primary component and recover its position")
-    settle.set_defaults(run=run_settle)
-    bootstrap = commands.add_parser("bootstrap", help="form the primary component from this node's data")
+def add_commands(subparsers: Subparsers) -> None:
+    commands = Subcommands(subparsers, "database", "manage the local MariaDB")
+    commands.add("status", run_status, "print its status")
+    commands.add("report", run_report, "print its election report (read-only)")
+    commands.add("settle", run_settle, "stop a server that has no primary component and recover its position")
+    bootstrap = commands.add("bootstrap", run_bootstrap, "form the primary component from this node's data")
     bootstrap.add_argument("--position", required=True, metavar="UUID:SEQNO", help="the elected position")
-    bootstrap.set_defaults(run=run_bootstrap)
-    election = commands.add_parser("elect", help="choose the member to bootstrap from the reports of all members")
+    election = commands.add("elect", run_elect, "choose the member to bootstrap from the reports of all members")
     election.add_argument("reports", type=json.loads, metavar="JSON", help="reports keyed by node name")
-    election.set_defaults(run=run_elect)
-    applied = commands.add_parser("applied", help="wait until a commit has been applied on this node")
+    applied = commands.add("applied", run_applied, "wait until a commit has been applied on this node")
     applied.add_argument("seqno", type=int)
-    applied.add_argument("--wait", type=float, required=True, metavar="SECONDS", help="maximum time to wait")
-    applied.set_defaults(run=run_applied)
-    clients_parser = commands.add_parser(
-        "clients", help="list proxied connections and those a switchover would interrupt"
-    )
-    clients_parser.add_argument(
-        "--watch", type=float, default=0.0, metavar="SECONDS", help="time to wait for them to end"
-    )
-    clients_parser.set_defaults(run=run_clients)
-    close_parser = commands.add_parser("close", help="close idle connections that are not in a transaction")
-    close_parser.add_argument(
-        "--up-to", type=int, required=True, metavar="NUMBER", help="highest connection ID to close"
-    )
-    close_parser.add_argument(
-        "--wait", type=float, required=True, metavar="SECONDS", help="time to wait for them to idle"
-    )
-    close_parser.set_defaults(run=run_close)
+    add_seconds(applied, "--wait", "maximum time to wait")
+    watch = commands.add("clients", run_clients, "list proxied connections and those a switchover would interrupt")
+    add_seconds(watch, "--watch", "time to wait for them to end", default=0.0)
+    close = commands.add("close", run_close, "close idle connections that are not in a transaction")
+    close.add_argument("--up-to", type=int, required=True, metavar="NUMBER", help="highest connection ID to close")
+    add_seconds(close, "--wait", "time to wait for them to idle")
 
 
 def run_status(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:

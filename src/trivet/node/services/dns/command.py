@@ -18,25 +18,22 @@ from trivet.node.services.dns.collect import collect
 from trivet.node.services.dns.settings import Settings
 from trivet.node.services.dns.watch import Watcher
 from trivet.node.services.dns.wire import query_watcher
+from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 from trivet.node.specs.dns import GDNSD, SERVER_UNIT, WATCHER_UNIT
 
 CHECK_SECONDS = 4.0
 PROPAGATION_SECONDS = 15.0
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("dns", help="manage DNS failover").add_subparsers(required=True)
-    commands.add_parser("watch", help="run the watcher, which removes dead addresses from DNS").set_defaults(
-        run=run_watch
-    )
-    status = commands.add_parser("status", help="print the local watcher's report")
-    status.add_argument("--wait", type=float, default=0.0, metavar="SECONDS", help="time to wait for it to start")
-    status.set_defaults(run=run_status)
-    challenge = commands.add_parser("challenge", help="publish an ACME challenge on every gdnsd")
+def add_commands(subparsers: Subparsers) -> None:
+    commands = Subcommands(subparsers, "dns", "manage DNS failover")
+    commands.add("watch", run_watch, "run the watcher, which removes dead addresses from DNS")
+    status = commands.add("status", run_status, "print the local watcher's report")
+    add_seconds(status, "--wait", "time to wait for it to start", default=0.0)
+    challenge = commands.add("challenge", run_challenge, "publish an ACME challenge on every gdnsd")
     challenge.add_argument("verb", choices=("present", "cleanup"))
     challenge.add_argument("record")
     challenge.add_argument("proof")
-    challenge.set_defaults(run=run_challenge)
 
 
 def run_watch(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:

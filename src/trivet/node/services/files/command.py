@@ -12,6 +12,7 @@ from typing import Any
 
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
+from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 from trivet.node.specs.files import VOLUME
 
 COMMAND_SECONDS = 60.0
@@ -19,11 +20,10 @@ HEAL_SECONDS = 600.0
 POLL_SECONDS = 1.0
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("files", help="manage the shared volume").add_subparsers(required=True)
-    heal = commands.add_parser("heal", help="start a heal and wait for it to finish")
-    heal.add_argument("--timeout", type=float, default=HEAL_SECONDS, metavar="SECONDS")
-    heal.set_defaults(run=run_heal)
+def add_commands(subparsers: Subparsers) -> None:
+    commands = Subcommands(subparsers, "files", "manage the shared volume")
+    heal = commands.add("heal", run_heal, "start a heal and wait for it to finish")
+    add_seconds(heal, "--timeout", default=HEAL_SECONDS)
 
 
 def run_heal(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:

@@ -55,6 +55,7 @@ from trivet.node.common.errors import AgentError
 from trivet.node.health.config import GATEWAY_DIRECTORY, NodeConfig
 from trivet.node.health.external import NoAnswer
 from trivet.node.services.gateway.arrivals import balancer_statistics
+from trivet.node.services.subcommands import Subcommands, Subparsers
 from trivet.node.specs.gateway import BALANCER, BALANCER_PORTS, MODE
 
 DIRECTORY = GATEWAY_DIRECTORY
@@ -87,19 +88,9 @@ class GatewayError(AgentError):
     """A gateway command failed."""
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    parser = subparsers.add_parser("gateway", help="move gateway addresses between nodes, or monitor a balancer")
-    commands = parser.add_subparsers(dest="gateway_command", required=True)
-
-    def add(
-        name: str, run: Callable[[argparse.Namespace, Config], Record], text: str, *positional: str
-    ) -> argparse.ArgumentParser:
-        command = commands.add_parser(name, help=text)
-        for argument in positional:
-            command.add_argument(argument)
-        command.set_defaults(run=run)
-        return command
-
+def add_commands(subparsers: Subparsers) -> None:
+    help_text = "move gateway addresses between nodes, or monitor a balancer"
+    add = Subcommands(subparsers, "gateway", help_text, dest="gateway_command").add
     forward = add("forward", run_forward, "send new connections to the next holder", "address", "next_address")
     release = add("release", run_release, "give up the address and become ineligible for it", "address")
     for command, seconds in ((forward, 600), (release, 900)):

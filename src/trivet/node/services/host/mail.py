@@ -14,6 +14,7 @@ from typing import Any
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
+from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 
 SENDMAIL = "/usr/sbin/sendmail"
 SETTINGS = Path("/etc/msmtprc")
@@ -26,12 +27,11 @@ SEND_SECONDS = 40.0
 POLL_SECONDS = 0.5
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("mail", help="test the application's outgoing mail").add_subparsers(required=True)
-    test = commands.add_parser("test", help="send a test message and report its delivery status")
+def add_commands(subparsers: Subparsers) -> None:
+    commands = Subcommands(subparsers, "mail", "test the application's outgoing mail")
+    test = commands.add("test", run_test, "send a test message and report its delivery status")
     test.add_argument("to", metavar="ADDRESS")
-    test.add_argument("--wait", type=float, default=30.0, metavar="SECONDS", help="time to wait for the relay")
-    test.set_defaults(run=run_test)
+    add_seconds(test, "--wait", "time to wait for the relay", default=30.0)
 
 
 def run_test(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:

@@ -18,40 +18,37 @@ from trivet.node.services.metrics.settings import Settings
 from trivet.node.services.metrics.store import Store
 from trivet.node.services.metrics.summary import summarize
 from trivet.node.services.metrics.transactions import REQUEST_ID
+from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 from trivet.node.specs.application import INSTANCES
 from trivet.node.specs.metrics import DETAILS_FILE
 
 Config = Mapping[str, Any]
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("metrics", help="record and query metrics").add_subparsers(required=True)
-    commands.add_parser("record", help="run the recorder").set_defaults(run=run_record)
-    ready = commands.add_parser("ready", help="check that this node's metrics store responds")
-    ready.add_argument("--wait", type=float, default=0.0, metavar="SECONDS", help="time to wait for it to start")
-    ready.set_defaults(run=run_ready)
-    for name, run, help_text in (
-        ("figures", run_figures, "show charts and routes of all machines, from this node's store"),
-        ("details", run_details, "show this machine's slow statements and errors, or a route's details"),
+def add_commands(subparsers: Subparsers) -> None:
+    commands = Subcommands(subparsers, "metrics", "record and query metrics")
+    commands.add("record", run_record, "run the recorder")
+    ready = commands.add("ready", run_ready, "check that this node's metrics store responds")
+    add_seconds(ready, "--wait", "time to wait for it to start", default=0.0)
+    for period in (
+        commands.add("figures", run_figures, "show charts and routes of all machines, from this node's store"),
+        commands.add("details", run_details, "show this machine's slow statements and errors, or a route's details"),
     ):
-        period = commands.add_parser(name, help=help_text)
         period.add_argument("--seconds", type=int, default=3600)
         period.add_argument("--route", default="")
-        period.set_defaults(run=run)
-    query = commands.add_parser("query", help="evaluate PromQL queries")
+    query = commands.add("query", run_query, "evaluate PromQL queries")
     query.add_argument("queries", metavar="JSON", help="object with the queries by name")
-    query.set_defaults(run=run_query)
-    request = commands.add_parser("request", help="show this machine's records of a request")
-    request.add_argument("id")
+    request = commands.add("request", run_request, "show this machine's records of a request", "id")
     request.add_argument("--logs", type=int, default=0, metavar="SECONDS", help="how far back to search the logs")
-    request.set_defaults(run=run_request)
-    statements = commands.add_parser("statements", help="show this node's slow statements in a time range")
+    statements = commands.add("statements", run_statements, "show this node's slow statements in a time range")
     statements.add_argument("since", type=float, metavar="EPOCH")
     statements.add_argument("until", type=float, metavar="EPOCH")
-    statements.set_defaults(run=run_statements)
-    profile = commands.add_parser("profile", help="profile a page request as a guest")
-    profile.add_argument("url")
-    profile.set_defaults(run=lambda args, config: trace.profile_url(NodeConfig.from_mapping(config), args.url))
+    commands.add(
+        "profile",
+        lambda args, config: trace.profile_url(NodeConfig.from_mapping(config), args.url),
+        "profile a page request as a guest",
+        "url",
+    )
 
 
 def _store(config: Config) -> Store:

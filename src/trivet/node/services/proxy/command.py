@@ -39,6 +39,7 @@ from trivet.node.services.proxy.haproxy import (
     real_servers,
     stat_command,
 )
+from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 from trivet.node.specs import gateway
 from trivet.node.specs.registry import BACKENDS
 
@@ -53,46 +54,31 @@ POLL_SECONDS = 0.025
 WAIT_POLL_SECONDS = 0.1
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("proxy", help="control this node's HAProxy").add_subparsers(required=True)
-    hold = commands.add_parser("hold", help="hold new connections; active ones continue")
+def add_commands(subparsers: Subparsers) -> None:
+    commands = Subcommands(subparsers, "proxy", "control this node's HAProxy")
+    hold = commands.add("hold", run_hold, "hold new connections; active ones continue")
     hold.add_argument("backend", choices=tuple(HOLD_PORTS))
-    hold.add_argument(
-        "--wait", type=float, default=0.0, metavar="SECONDS", help="time to wait for active connections to end"
-    )
-    hold.set_defaults(run=run_hold)
-    release = commands.add_parser("release", help="release the held connections")
+    add_seconds(hold, "--wait", "time to wait for active connections to end", default=0.0)
+    release = commands.add("release", run_release, "release the held connections")
     release.add_argument("backend", choices=tuple(HOLD_PORTS))
-    release.add_argument(
-        "--ready",
-        default=(),
-        type=_names,
-        metavar="NODE,NODE",
-        help="servers to use, in a backend with a single primary",
-    )
-    release.add_argument(
-        "--maint", default=(), type=_names, metavar="NODE,NODE", help="servers to put into maintenance"
-    )
-    release.set_defaults(run=run_release)
-    sessions = commands.add_parser("sessions", help="show the sessions per backend and server")
+    for option, help_text in (
+        ("--ready", "servers to use, in a backend with a single primary"),
+        ("--maint", "servers to put into maintenance"),
+    ):
+        release.add_argument(option, default=(), type=_names, metavar="NODE,NODE", help=help_text)
+    sessions = commands.add("sessions", run_sessions, "show the sessions per backend and server")
     sessions.add_argument("backend", nargs="?")
-    sessions.set_defaults(run=run_sessions)
-    wait = commands.add_parser("wait", help="wait until a server is in use, or is unused and idle")
+    wait = commands.add("wait", run_wait, "wait until a server is in use, or is unused and idle")
     wait.add_argument("server", metavar="NODE")
     condition = wait.add_mutually_exclusive_group(required=True)
-    condition.add_argument(
-        "--used-in", type=_names, metavar="BACKEND,BACKEND", help="wait until it is up in these backends"
-    )
-    condition.add_argument(
-        "--idle-in",
-        type=_names,
-        metavar="BACKEND,BACKEND",
-        help="wait until it is unused, with no session in these backends",
-    )
-    wait.add_argument("--timeout", type=float, required=True, metavar="SECONDS")
-    wait.set_defaults(run=run_wait)
-    commands.add_parser("states", help="show the servers, holds and the writer").set_defaults(run=run_states)
-    commands.add_parser("save", help="save the server states for a reload").set_defaults(run=run_save)
+    for option, help_text in (
+        ("--used-in", "wait until it is up in these backends"),
+        ("--idle-in", "wait until it is unused, with no session in these backends"),
+    ):
+        condition.add_argument(option, type=_names, metavar="BACKEND,BACKEND", help=help_text)
+    add_seconds(wait, "--timeout")
+    commands.add("states", run_states, "show the servers, holds and the writer")
+    commands.add("save", run_save, "save the server states for a reload")
 
 
 def _names(text: str) -> tuple[str, ...]:

@@ -7,13 +7,16 @@ a C program in Debian's Erlang package and takes a few hundredths of a second.
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import signal
 import subprocess
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
+from trivet.node.common.errors import AgentError
 from trivet.node.health.external import NoAnswer, NotRunning, describe_exit
 from trivet.node.specs.rabbitmq import HOME
 
@@ -30,6 +33,14 @@ io:put_chars(rabbit_json:encode(
 
 class BrokerError(Exception):
     """The broker rejected or failed an operation."""
+
+
+@contextlib.contextmanager
+def as_agent_error() -> Iterator[None]:
+    try:
+        yield
+    except (NoAnswer, BrokerError) as error:
+        raise AgentError(str(error)) from error
 
 
 @dataclass(frozen=True)

@@ -8,58 +8,48 @@ import json
 import sys
 from collections.abc import Mapping
 from dataclasses import asdict
+from functools import partial
 from typing import Any
 
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
-from trivet.node.health.external import Deadline, NoAnswer
-from trivet.node.services.rabbitmq.broker import BrokerError
+from trivet.node.health.external import Deadline
+from trivet.node.services.rabbitmq.broker import as_agent_error
 from trivet.node.services.rabbitmq.cluster import Report, local_member, why_cannot_form
 from trivet.node.services.rabbitmq.collect import collect
 from trivet.node.services.rabbitmq.definitions import Definitions, set_limits
+from trivet.node.services.subcommands import Run, Subcommands, Subparsers, add_seconds
 
 TIMEOUT_SECONDS = 5.0
 MIB = 2**20
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("rabbitmq", help="manage the local broker").add_subparsers(required=True)
-    for name, run, help_text in (
-        ("state", run_state, "print its status, whether it is ready, and the queues that depend on it"),
-        ("report", run_report, "print its cluster membership, even if it is stopped"),
-        ("elect", run_elect, "decide whether a new cluster may be formed, from all nodes' reports on standard input"),
-        ("start", run_start, "start it, and join the other nodes' cluster if it is not a member"),
-        ("form", run_form, "form a new single-node cluster"),
-        ("apply", run_apply, "apply the virtual host, user and policies given as JSON on standard input"),
-        ("take-part", run_take_part, "leave maintenance mode and rebalance the queue leaders"),
-        ("grow", run_grow, "add a local replica to every queue"),
-    ):
-        commands.add_parser(name, help=help_text).set_defaults(run=_wrap_command(run))
-    settle = commands.add_parser("settle", help="wait until it is a member with a replica of every queue")
+def add_commands(subparsers: Subparsers) -> None:
+    commands = Subcommands(subparsers, "rabbitmq", "manage the local broker")
+
+    def add(name: str, run: Run, help_text: str) -> argparse.ArgumentParser:
+        return commands.add(name, partial(_run_on_broker, run), help_text)
+
+    add("state", run_state, "print its status, whether it is ready, and the queues that depend on it")
+    add("report", run_report, "print its cluster membership, even if it is stopped")
+    add("elect", run_elect, "decide whether a new cluster may be formed, from all nodes' reports on standard input")
+    add("start", run_start, "start it, and join the other nodes' cluster if it is not a member")
+    add("form", run_form, "form a new single-node cluster")
+    add("apply", run_apply, "apply the virtual host, user and policies given as JSON on standard input")
+    add("take-part", run_take_part, "leave maintenance mode and rebalance the queue leaders")
+    add("grow", run_grow, "add a local replica to every queue")
+    settle = add("settle", run_settle, "wait until it is a member with a replica of every queue")
     settle.add_argument("seconds", type=float)
-    settle.set_defaults(run=_wrap_command(run_settle))
-    hand_over = commands.add_parser("hand-over", help="move queue leaders and clients to the other nodes")
-    hand_over.add_argument(
-        "--wait", type=float, required=True, metavar="SECONDS", help="time to wait until no queue depends on it"
-    )
-    hand_over.set_defaults(run=_wrap_command(run_hand_over))
-    limits = commands.add_parser("limits", help="set its memory and disk limits")
+    hand_over = add("hand-over", run_hand_over, "move queue leaders and clients to the other nodes")
+    add_seconds(hand_over, "--wait", "time to wait until no queue depends on it")
+    limits = add("limits", run_limits, "set its memory and disk limits")
     limits.add_argument("--memory-mib", type=int, required=True)
     limits.add_argument("--disk-mib", type=int, required=True)
-    limits.set_defaults(run=_wrap_command(run_limits))
 
 
-def _wrap_command(run: Any) -> Any:
-    """Wrap a command to parse the node configuration and convert broker failures to AgentError."""
-
-    def wrapper(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-        try:
-            result: dict[str, Any] = run(args, NodeConfig.from_mapping(config))
-        except (NoAnswer, BrokerError) as error:
-            raise AgentError(str(error)) from error
-        return result
-
-    return wrapper
+def _run_on_broker(run: Run, args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
+    with as_agent_error():
+        return run(args, NodeConfig.from_mapping(config))
 
 
 def run_state(_args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:

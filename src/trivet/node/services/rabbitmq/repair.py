@@ -10,9 +10,8 @@ from trivet.node.common.errors import AgentError
 from trivet.node.common.repair import Repair, UpServers
 from trivet.node.common.symptom import KILL, OUTAGE_CHECKS, TRANSIENT_CHECKS, RepairAction, Symptom, View, hung, stopped
 from trivet.node.health.config import NodeConfig
-from trivet.node.health.external import NoAnswer
 from trivet.node.health.facts import NodeFacts
-from trivet.node.services.rabbitmq.broker import BrokerError
+from trivet.node.services.rabbitmq.broker import as_agent_error
 from trivet.node.services.rabbitmq.cluster import UNIT, broker_name, local_member
 from trivet.node.services.rabbitmq.facts import RabbitmqFacts
 
@@ -74,28 +73,22 @@ def _member_symptoms(broker: RabbitmqFacts) -> Iterator[Symptom]:
 
 
 def _join(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
-    try:
+    with as_agent_error():
         outcome = local_member(config).start()
-    except (NoAnswer, BrokerError) as error:
-        raise AgentError(str(error)) from error
     if outcome != "joined":
         raise AgentError(f"the broker has data from a separate cluster ({outcome}); resolve this manually")
     return "joined the cluster of the other brokers"
 
 
 def _grow(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
-    try:
+    with as_agent_error():
         grown = local_member(config).grow()
-    except (NoAnswer, BrokerError) as error:
-        raise AgentError(str(error)) from error
     return f"added a local replica to {len(grown)} queues"
 
 
 def _leave_maintenance(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
-    try:
+    with as_agent_error():
         local_member(config).leave_maintenance()
-    except (NoAnswer, BrokerError) as error:
-        raise AgentError(str(error)) from error
     return "the broker accepts clients again"
 
 

@@ -30,6 +30,7 @@ from trivet.node.services.redis import collect as facts
 from trivet.node.services.redis.clients import InstanceClients
 from trivet.node.services.redis.collect import RedisClient, RedisReplyError
 from trivet.node.services.redis.facts import RedisInstance
+from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 from trivet.node.specs.redis import INSTANCES, SENTINEL_PORT
 
 STATUS_SECONDS = 5.0
@@ -56,40 +57,25 @@ NOMINATION_VALID_FRACTION = 2 / 3
 T = TypeVar("T")
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("redis", help="manage Redis and Sentinel").add_subparsers(required=True)
-    nominate = commands.add_parser("nominate", help="have Sentinel choose the replica for `failover` to promote")
-    nominate.add_argument("instance", choices=tuple(INSTANCES))
+def add_commands(subparsers: Subparsers) -> None:
+    commands = Subcommands(subparsers, "redis", "manage Redis and Sentinel")
+    nominate = commands.add("nominate", run_nominate, "have Sentinel choose the replica for `failover` to promote")
+    failover = commands.add("failover", run_failover, "promote a replica to primary")
+    settled = commands.add("settled", run_settled, "wait until all Sentinels and replicas follow the new primary")
+    commands.add("status", run_status, "print the status on this node")
+    watch = commands.add("clients", run_clients, "list connections and those a switchover would interrupt")
+    close = commands.add("close", run_close, "close idle connections")
+    for parser in (nominate, failover, settled, watch, close):
+        parser.add_argument("instance", choices=tuple(INSTANCES))
     nominate.add_argument("--owner", required=True, help="owner to record for the nomination")
-    nominate.add_argument("--timeout", type=float, default=FAILOVER_SECONDS, metavar="SECONDS")
-    nominate.set_defaults(run=run_nominate)
-    failover = commands.add_parser("failover", help="promote a replica to primary")
-    failover.add_argument("instance", choices=tuple(INSTANCES))
     failover.add_argument("--to", metavar="NODE", help="the nominated replica (default: nominate one first)")
     failover.add_argument("--owner", default="redis failover", help="owner to record for the nomination")
-    failover.add_argument("--timeout", type=float, default=FAILOVER_SECONDS, metavar="SECONDS")
-    failover.set_defaults(run=run_failover)
-    settled = commands.add_parser("settled", help="wait until all Sentinels and replicas follow the new primary")
-    settled.add_argument("instance", choices=tuple(INSTANCES))
     settled.add_argument("--primary", required=True, metavar="NODE")
-    settled.add_argument("--timeout", type=float, default=FAILOVER_SECONDS, metavar="SECONDS")
-    settled.set_defaults(run=run_settled)
-    commands.add_parser("status", help="print the status on this node").set_defaults(run=run_status)
-    clients_parser = commands.add_parser("clients", help="list connections and those a switchover would interrupt")
-    clients_parser.add_argument("instance", choices=tuple(INSTANCES))
-    clients_parser.add_argument(
-        "--watch", type=float, default=0.0, metavar="SECONDS", help="time to wait for them to end"
-    )
-    clients_parser.set_defaults(run=run_clients)
-    close_parser = commands.add_parser("close", help="close idle connections")
-    close_parser.add_argument("instance", choices=tuple(INSTANCES))
-    close_parser.add_argument(
-        "--up-to", type=int, required=True, metavar="NUMBER", help="highest connection ID to close"
-    )
-    close_parser.add_argument(
-        "--wait", type=float, required=True, metavar="SECONDS", help="time to wait for them to idle"
-    )
-    close_parser.set_defaults(run=run_close)
+    for parser in (nominate, failover, settled):
+        add_seconds(parser, "--timeout", default=FAILOVER_SECONDS)
+    add_seconds(watch, "--watch", "time to wait for them to end", default=0.0)
+    close.add_argument("--up-to", type=int, required=True, metavar="NUMBER", help="highest connection ID to close")
+    add_seconds(close, "--wait", "time to wait for them to idle")
 
 
 def run_status(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:

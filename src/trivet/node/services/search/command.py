@@ -15,6 +15,7 @@ from trivet.node.health.config import SEARCH_ALLOCATION, SEARCH_ALLOCATION_FLAG,
 from trivet.node.health.facts import Flag
 from trivet.node.health.http import OK, Response, exchange
 from trivet.node.services.search.collect import parse_allocation
+from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 from trivet.node.specs.search import HTTP_PORT
 
 REQUEST_TIMEOUT_SECONDS = 30.0
@@ -37,24 +38,17 @@ WARM_TIMEOUT_SECONDS = 3.0
 """Timeout of each warm-up request. A rollout continues if the warm-up fails."""
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("search", help="manage the search cluster").add_subparsers(required=True)
-    allocation = commands.add_parser("allocation", help="set which shards may be allocated")
+def add_commands(subparsers: Subparsers) -> None:
+    commands = Subcommands(subparsers, "search", "manage the search cluster")
+    allocation = commands.add("allocation", run_allocation, "set which shards may be allocated")
     allocation.add_argument("which", choices=("all", "primaries"))
     allocation.add_argument("--owner", default="operator", help="owner to record for the limit")
-    allocation.add_argument(
-        "--expires", type=float, default=ALLOCATION_SECONDS, metavar="SECONDS", help="time until the limit expires"
-    )
-    allocation.add_argument(
-        "--wait", type=float, default=0.0, metavar="SECONDS", help="with all: time to wait for all shards"
-    )
-    allocation.set_defaults(run=run_allocation)
-    commands.add_parser("flush", help="flush all indices to disk").set_defaults(run=run_flush)
-    spread = commands.add_parser("spread", help="replicate indices that exist only on this node")
-    spread.add_argument("--wait", type=float, default=SPREAD_SECONDS, metavar="SECONDS", help="maximum time to wait")
-    spread.set_defaults(run=run_spread)
-    warm = commands.add_parser("warm", help="warm up the local engine before it receives the shop's shards")
-    warm.set_defaults(run=run_warm)
+    add_seconds(allocation, "--expires", "time until the limit expires", default=ALLOCATION_SECONDS)
+    add_seconds(allocation, "--wait", "with all: time to wait for all shards", default=0.0)
+    commands.add("flush", run_flush, "flush all indices to disk")
+    spread = commands.add("spread", run_spread, "replicate indices that exist only on this node")
+    add_seconds(spread, "--wait", "maximum time to wait", default=SPREAD_SECONDS)
+    commands.add("warm", run_warm, "warm up the local engine before it receives the shop's shards")
 
 
 def run_allocation(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:

@@ -14,18 +14,18 @@ from trivet.node.health.config import NodeConfig
 from trivet.node.services.solr import cores
 from trivet.node.services.solr.supervisor import Supervisor
 from trivet.node.services.solr.volume import URL, Volume, as_solr
+from trivet.node.services.subcommands import Subcommands, Subparsers
 from trivet.node.specs.solr import PROGRAMS, VERSION
 
 SETTLE_SECONDS = 2.5
 """How long the active node may cache an old version of a file on the shared volume."""
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("solr", help="manage Solr").add_subparsers(required=True)
-    commands.add_parser("keep", help="run Solr while this node holds the leader lock").set_defaults(run=run_keep)
-    commands.add_parser("status", help="wait for the active node, and list its cores").set_defaults(run=run_status)
-    configure = commands.add_parser("configure", help="create or reload the cores given as JSON on standard input")
-    configure.set_defaults(run=run_configure)
+def add_commands(subparsers: Subparsers) -> None:
+    commands = Subcommands(subparsers, "solr", "manage Solr")
+    commands.add("keep", run_keep, "run Solr while this node holds the leader lock")
+    commands.add("status", run_status, "wait for the active node, and list its cores")
+    commands.add("configure", run_configure, "create or reload the cores given as JSON on standard input")
 
 
 def run_keep(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
