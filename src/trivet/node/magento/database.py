@@ -74,7 +74,6 @@ class ShopDatabase:
         self._database.ask("\n".join(["SET foreign_key_checks = 0;", mark, *drops]))
 
     def finish_installation(self, key: str) -> None:
-        """Record the key's checksum, and mark the installation as complete."""
         row = f"'{KEY_FLAG}', '{_checksum(key)}'"
         self._database.ask(f"INSERT INTO {self._table('flag')} (flag_code, flag_data) VALUES ({row})")
         self._database.ask(f"DROP TABLE {INSTALLING}")

@@ -95,7 +95,6 @@ def merged(base: Values, overrides: Mapping[str, Any]) -> Values:
 
 
 def get_nested(values: Any, *path: str) -> Any:
-    """Return the value at a path of keys, or None."""
     for name in path:
         values = values.get(name) if isinstance(values, dict) else None
     return values
@@ -113,7 +112,6 @@ def read(path: str = ENV_FILE) -> Values:
 
 
 def write(values: Values) -> None:
-    """Replace ``env.php`` atomically."""
     replace_file(Path(ENV_FILE), f"<?php\nreturn {literal(values)};\n", FILE_MODE)
 
 

@@ -21,8 +21,6 @@ Endpoint = Mapping[str, Any]
 
 @dataclass(frozen=True)
 class Inputs:
-    """Typed access to the environment variables of a hook."""
-
     environ: Mapping[str, str]
 
     @property

@@ -22,7 +22,6 @@ COMMANDS = {
 
 
 def main(argv: Sequence[str]) -> int:
-    """Run one command in the current directory, and return its exit code."""
     parser = argparse.ArgumentParser(prog=magento_spec.PROGRAM, description="The hooks of Trivet's Magento recipe.")
     parser.add_argument("command", choices=COMMANDS)
     command = parser.parse_args(argv).command

@@ -9,6 +9,7 @@ import json
 import sys
 import time
 from collections.abc import Mapping
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -28,10 +29,12 @@ from trivet.node.services.application import (
     web,
     workers,
 )
+from trivet.node.services.application.arguments import add_command
 from trivet.node.services.application.cron import units as cron_units
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.php import InventoryPhp
 from trivet.node.services.application.releases import Store
+from trivet.node.services.application.shell import NO_RELEASE
 from trivet.node.services.web.reload import reload_php
 from trivet.node.specs.application import HOOKS, STEPS
 from trivet.node.specs.web import PHP_VERSION
@@ -44,71 +47,43 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
     commands = subparsers.add_parser("release", help="manage the application releases on this node").add_subparsers(
         required=True
     )
-    commands.add_parser("list", help="list releases and instances, and show the active one").set_defaults(run=run_list)
-    receive = commands.add_parser("receive", help="store an archive from standard input on the shared volume")
-    receive.add_argument("release")
+    add = partial(add_command, commands)
+    add("list", run_list, "list releases and instances, and show the active one")
+    receive = add("receive", run_receive, "store an archive from standard input on the shared volume", "release")
     receive.add_argument("--sha256", required=True)
-    receive.set_defaults(run=run_receive)
-    unpack = commands.add_parser("unpack", help="unpack a release on this node")
-    unpack.add_argument("release")
+    unpack = add("unpack", run_unpack, "unpack a release on this node", "release")
     unpack.add_argument("--sha256", required=True)
-    unpack.set_defaults(run=run_unpack)
-    runtime = commands.add_parser("runtime", help="install the PHP version and extensions that an instance needs")
+    runtime = add("runtime", run_runtime, "install the PHP version and extensions that an instance needs")
     runtime.add_argument("instance", nargs="?", help="a previously active instance (default: read from standard input)")
     runtime.add_argument("--check", action="store_true", help="only list the missing packages")
     runtime.add_argument("--packages", type=Path, metavar="FOLDER", help="install offline from this directory")
-    runtime.set_defaults(run=run_runtime)
-    mounts = commands.add_parser("mounts", help="create the shared mounts of the instance on standard input")
-    mounts.set_defaults(run=run_mounts)
-    prepare = commands.add_parser("prepare", help="start the instance on standard input without activating it")
-    prepare.set_defaults(run=run_prepare)
-    restore = commands.add_parser("restore", help="start a previous instance without activating it")
-    restore.add_argument("instance")
-    restore.set_defaults(run=run_restore)
-    warm = commands.add_parser("warm", help="reload a prepared instance and request its warm-up pages")
-    warm.add_argument("instance")
-    warm.set_defaults(run=run_warm)
-    commands.add_parser("visit", help="request the active instance's warm-up pages").set_defaults(run=run_visit)
-    hook = commands.add_parser("hook", help="run a hook and stream its output to standard error")
-    hook.add_argument("instance")
+    add("mounts", run_mounts, "create the shared mounts of the instance on standard input")
+    add("prepare", run_prepare, "start the instance on standard input without activating it")
+    add("restore", run_restore, "start a previous instance without activating it", "instance")
+    add("warm", run_warm, "reload a prepared instance and request its warm-up pages", "instance")
+    add("visit", run_visit, "request the active instance's warm-up pages")
+    hook = add("hook", run_hook, "run a hook and stream its output to standard error", "instance")
     hook.add_argument("hook", choices=HOOKS)
     hook.add_argument("--timeout", type=float, required=True, metavar="SECONDS")
-    hook.set_defaults(run=run_hook)
-    take = commands.add_parser("take", help="publish the files written by the deploy hook to all nodes")
-    take.add_argument("instance")
+    take = add("take", run_take, "publish the files written by the deploy hook to all nodes", "instance")
     take.add_argument("--return", dest="is_return", action="store_true", help="roll back; no deploy hook has run")
-    take.set_defaults(run=run_take)
     pre_deploy.add_commands(commands)
-    run = commands.add_parser("run", help="run a command in an instance and stream its output to standard error")
+    run = add("run", run_command_line, "run a command in an instance and stream its output to standard error")
     run.add_argument("instance", help="instance name, or `current`")
     run.add_argument("words", nargs="+")
     run.add_argument("--timeout", type=float, default=3600.0, metavar="SECONDS")
     run.add_argument("--built", action="append", default=[], metavar="FILE", help="use the copy of FILE in init/")
-    run.set_defaults(run=run_command_line)
-    record = commands.add_parser("record", help="record the instance that rejoining nodes must activate")
-    record.add_argument("instance")
-    record.set_defaults(run=run_record)
-    serve = commands.add_parser("serve", help="activate an instance on this node")
-    serve.add_argument("instance")
-    serve.set_defaults(run=run_serve)
-    retire = commands.add_parser("retire", help="stop all other instances and remove old releases")
-    retire.add_argument("instance")
-    retire.set_defaults(run=run_retire)
-    discard = commands.add_parser("discard", help="stop and remove an inactive instance")
-    discard.add_argument("instance")
-    discard.set_defaults(run=run_discard)
-    sync = commands.add_parser("sync", help="activate the environment's recorded instance on this node")
+    add("record", run_record, "record the instance that rejoining nodes must activate", "instance")
+    add("serve", run_serve, "activate an instance on this node", "instance")
+    add("retire", run_retire, "stop all other instances and remove old releases", "instance")
+    add("discard", run_discard, "stop and remove an inactive instance", "instance")
+    sync = add("sync", run_sync, "activate the environment's recorded instance on this node")
     sync.add_argument("--wait", type=float, default=0.0, metavar="SECONDS", help="time to wait for the shared volume")
-    sync.set_defaults(run=run_sync)
-    rest = commands.add_parser("rest", help="stop the active instance's crons and workers")
-    rest.set_defaults(run=run_rest)
-    commands.add_parser("work", help="start the active instance's workers").set_defaults(run=run_work)
-    end_consumers = commands.add_parser(
-        "end-consumers", help="stop Magento's queue consumers; they restart automatically"
-    )
-    end_consumers.set_defaults(run=run_end_consumers)
-    commands.add_parser("reload", help="reload the active instance's PHP-FPM").set_defaults(run=run_reload)
-    commands.add_parser("stop", help="stop all instances on this node").set_defaults(run=run_stop)
+    add("rest", run_rest, "stop the active instance's crons and workers")
+    add("work", run_work, "start the active instance's workers")
+    add("end-consumers", run_end_consumers, "stop Magento's queue consumers; they restart automatically")
+    add("reload", run_reload, "reload the active instance's PHP-FPM")
+    add("stop", run_stop, "stop all instances on this node")
 
 
 def run_list(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
@@ -130,12 +105,12 @@ def run_list(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
 
 
 def run_receive(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    changed = Store(NodeConfig.from_mapping(config)).receive(args.release, args.sha256, sys.stdin.buffer)
+    changed = Store.of(config).receive(args.release, args.sha256, sys.stdin.buffer)
     return {"release": args.release, "changed": changed}
 
 
 def run_unpack(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    changed = releases.unpack(Store(NodeConfig.from_mapping(config)), args.release, args.sha256)
+    changed = releases.unpack(Store.of(config), args.release, args.sha256)
     return {"release": args.release, "changed": changed}
 
 
@@ -152,11 +127,11 @@ def run_runtime(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
 
 
 def run_mounts(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    store = Store(NodeConfig.from_mapping(config))
+    store = Store.of(config)
     store.ready()
     target = Instance.from_dict(json.load(sys.stdin))
     created = [
-        path for app in target.together for path in instance.create_mounts(app, hooks.account_of(app), shared=True)
+        path for app in target.together for path in instance.create_mounts(app, instance.account_of(app), shared=True)
     ]
     pending_release.seed_settings(target, store)
     return {"made": created}
@@ -167,7 +142,7 @@ def run_prepare(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[st
     _start_with_companions(target, NodeConfig.from_mapping(config))
     web.add_candidate(target)
     # Do not follow redirects: without static content, a real page would only log an application error.
-    return {"instance": target.name, "warmed": [page.to_dict() for page in web.warm(target, redirects=0)]}
+    return _warmed(target.name, web.warm(target, redirects=0))
 
 
 def run_restore(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
@@ -179,7 +154,7 @@ def run_restore(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
         releases.unpack(store, app.release, app.archive_sha256)
     _start_with_companions(target, node)
     web.add_candidate(target)
-    return {"instance": target.name, "warmed": [page.to_dict() for page in web.warm(target)]}
+    return _warmed(target.name, web.warm(target))
 
 
 def _start_with_companions(target: Instance, node: NodeConfig) -> None:
@@ -200,7 +175,7 @@ def _start_instance(target: Instance, store: Store, inventory: InventoryPhp) -> 
     if not target.code.is_dir():
         raise AgentError(f"release {target.release} is not unpacked on this node")
     releases.create_mount_points(target)
-    account = hooks.account_of(target)
+    account = instance.account_of(target)
     instance.create_mounts(target, account, shared=False)
     generated.fetch(target, store)
     instance.write(target, account[1])
@@ -223,14 +198,17 @@ def run_warm(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
     """Reload PHP-FPM so that it sees what the deploy hook wrote (env.php), then request the warm-up pages."""
     target = instance.load(args.instance)
     for app in target.together:
-        generated.fetch(app, Store(NodeConfig.from_mapping(config)))
+        generated.fetch(app, Store.of(config))
     run_command(["systemctl", "reload", *(app.unit for app in target.together)], START_SECONDS)
-    return {"instance": target.name, "warmed": [page.to_dict() for page in web.warm(target)]}
+    return _warmed(target.name, web.warm(target))
 
 
 def run_visit(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     name, node = instance.current(), NodeConfig.from_mapping(config)
-    pages = web.visit(instance.load(name), node) if name else []
+    return _warmed(name, web.visit(instance.load(name), node) if name else [])
+
+
+def _warmed(name: str | None, pages: list[web.PageResult]) -> dict[str, Any]:
     return {"instance": name, "warmed": [page.to_dict() for page in pages]}
 
 
@@ -238,7 +216,7 @@ def run_hook(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
     target = instance.load(args.instance)
     started = time.monotonic()
     if args.hook == pending_release.DEPLOY:
-        pending_release.run_deploy_hook(target, Store(NodeConfig.from_mapping(config)), args.timeout)
+        pending_release.run_deploy_hook(target, Store.of(config), args.timeout)
     else:
         for app in target.together:
             hooks.run_hook(app, args.hook, args.timeout)
@@ -247,23 +225,19 @@ def run_hook(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
 
 
 def run_take(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    store = Store(NodeConfig.from_mapping(config))
-    return {
-        "instance": args.instance,
-        "changed": pending_release.publish(instance.load(args.instance), store, is_rollback=args.is_return),
-    }
+    store = Store.of(config)
+    changed = pending_release.publish(instance.load(args.instance), store, is_rollback=args.is_return)
+    return {"instance": args.instance, "changed": changed}
 
 
 def run_command_line(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     """Run a command in an instance. A non-zero exit code is returned in the result, not raised."""
     name = args.instance if args.instance != instance.CURRENT else instance.current()
     if name is None:
-        raise AgentError("no release serves on this node")
+        raise AgentError(NO_RELEASE)
     target = instance.load(name)
     unit = f"trivet-run-{time.time_ns()}.service"
-    for path in args.built:
-        instance.ensure_mount_point(target, path, hooks.account_of(target))
-    bind_mounts = (instance.built_file_setting(target, path) for path in args.built)
+    bind_mounts = instance.built_file_settings(target, args.built)
     argv = hooks.instance_command(
         target, unit, args.timeout, [hooks.SHELL, "-c", hooks.shell_line(args.words)], *bind_mounts
     )
@@ -272,7 +246,7 @@ def run_command_line(args: argparse.Namespace, _config: Mapping[str, Any]) -> di
 
 
 def run_record(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    Store(NodeConfig.from_mapping(config)).record(instance.load(args.instance))
+    Store.of(config).record(instance.load(args.instance))
     return {"recorded": args.instance}
 
 
@@ -298,7 +272,7 @@ def run_retire(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
         if name in surplus or instance.load(name).release in removed:
             instance.remove(name)
             generated.remove(name)
-    store = Store(NodeConfig.from_mapping(config))
+    store = Store.of(config)
     store.prune()
     pending_release.finalize(instance.load(args.instance), store)
     return {"ended": stopped, "removed": removed}
@@ -306,13 +280,12 @@ def run_retire(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
 
 def run_discard(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     web.remove_candidate()
-    active_name = instance.current()
-    active_names = {app.name for app in instance.load(active_name).together} - {args.instance} if active_name else set()
+    active_names = {app.name for app in _active_instances()} - {args.instance}
     if args.instance in instance.list_names():
         target = instance.load(args.instance)
         for app in target.together:
             hooks.stop_hooks(app)
-        pending_release.revert(target, Store(NodeConfig.from_mapping(config)))
+        pending_release.revert(target, Store.of(config))
         for app in target.together:
             if app.name not in active_names:
                 instance.remove(app.name)
@@ -389,15 +362,17 @@ def run_end_consumers(_args: argparse.Namespace, _config: Mapping[str, Any]) -> 
 
 
 def _active_instances() -> tuple[Instance, ...]:
-    """Return the active instance and its companions; empty before the first deploy."""
-    name = instance.current()
-    return instance.load(name).together if name else ()
+    return active.together if (active := instance.active_instance()) else ()
+
+
+def _running_instances() -> list[Instance]:
+    return [app for app in _active_instances() if instance.is_active(app.unit)]
 
 
 def run_reload(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     node = NodeConfig.from_mapping(config)
     inventory = InventoryPhp.read(node)
-    running = [app for app in _active_instances() if instance.is_active(app.unit)]
+    running = _running_instances()
     if not running:
         return {"reloaded": None}
     php_packages.apply_inventory(inventory)
@@ -408,7 +383,7 @@ def run_reload(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
 
 
 def _reload_active(node: NodeConfig, inventory: InventoryPhp) -> None:
-    running = [app for app in _active_instances() if instance.is_active(app.unit)]
+    running = _running_instances()
     for app in running:
         php.link_settings(app, inventory)
     if running:

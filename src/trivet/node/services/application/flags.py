@@ -4,14 +4,13 @@
 from __future__ import annotations
 
 from trivet.node.common.listed_flags import CLUSTER, Config, FlagKind, ListedFlag
-from trivet.node.health.config import NodeConfig
 from trivet.node.services.application.cron.state import CHANGE_PAUSE, CronState
 from trivet.node.services.application.releases import Store
 
 
 def list_pauses(config: Config) -> list[ListedFlag]:
     """List the cron pause, if set. The list is empty if the shared volume is not mounted."""
-    flag = _state(config).pauses.read(CHANGE_PAUSE)
+    flag = CronState(Store.of(config).directory).pauses.read(CHANGE_PAUSE)
     if flag is None:
         return []
     return [
@@ -28,11 +27,7 @@ def list_pauses(config: Config) -> list[ListedFlag]:
 
 
 def clear_pause(name: str, config: Config) -> str:
-    return "resumed" if _state(config).pauses.clear(name) else "already cleared"
-
-
-def _state(config: Config) -> CronState:
-    return CronState(Store(NodeConfig.from_mapping(config)).directory)
+    return "resumed" if CronState(Store.of(config).directory).pauses.clear(name) else "already cleared"
 
 
 FLAGS = {"cron pause": FlagKind(list_pauses, clear_pause)}

@@ -32,7 +32,6 @@ def directory_of(instance: Instance) -> Path:
 
 
 def mounts_of(instance: Instance) -> list[Mount]:
-    """Return the instance's mounts that hold generated content."""
     prefix = f"{directory_of(instance)}/"
     return [mount for mount in instance.mounts if mount.source.startswith(prefix)]
 

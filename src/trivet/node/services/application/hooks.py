@@ -3,21 +3,27 @@
 
 from __future__ import annotations
 
-import base64
 import json
 import os
-import pwd
 import re
 import shlex
 import subprocess
 import sys
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from trivet.node.common.command import run_command, transient
 from trivet.node.common.errors import AgentError
-from trivet.node.services.application.instance import Instance, is_active, mount_settings, php_cli_settings
+from trivet.node.common.wait import wait_until
+from trivet.node.services.application.instance import (
+    NO_OVERRIDES,
+    Instance,
+    Overrides,
+    is_active,
+    mount_settings,
+    php_cli_settings,
+)
 from trivet.node.specs.application import HOME
 
 SHELL = "/bin/bash"
@@ -25,7 +31,6 @@ SHELL = "/bin/bash"
 WAIT_OPTIONS = ("--collect", "--wait", "--pipe")
 POLL_SECONDS = 0.2
 READ_BYTES = 65536
-NO_OVERRIDES: Mapping[str, str] = {}
 RESULT_MARKER = "\ntrivet-answer:"
 """Marks the start of a PHP program's result, because its libraries may also print output."""
 LAST_LINES = 3
@@ -38,14 +43,11 @@ def unit_of(instance: Instance, hook: str) -> str:
     return f"trivet-hook-{hook}-{instance.name}.service"
 
 
-def run_hook(instance: Instance, hook: str, seconds: float, overrides: Mapping[str, str] = NO_OVERRIDES) -> None:
+def run_hook(instance: Instance, hook: str, seconds: float, overrides: Overrides = NO_OVERRIDES) -> None:
     """Run a hook, if the instance defines it, and stream its output to standard error.
 
     A run left over from an earlier runner is awaited and then repeated. Its outcome is unknown, and hooks must be
     repeatable (Platform.sh runs them at every redeploy).
-
-    Args:
-        overrides: Directories to mount instead of the instance's mounts, by target path.
 
     Raises:
         AgentError: The hook failed or timed out.
@@ -54,7 +56,7 @@ def run_hook(instance: Instance, hook: str, seconds: float, overrides: Mapping[s
         run_script(instance, hook, instance.hooks[hook], seconds, overrides)
 
 
-def run_script(instance: Instance, hook: str, script: str, seconds: float, overrides: Mapping[str, str]) -> None:
+def run_script(instance: Instance, hook: str, script: str, seconds: float, overrides: Overrides) -> None:
     unit = unit_of(instance, hook)
     wait_for_previous_run(instance, hook, seconds)
     argv = instance_command(instance, unit, seconds, [SHELL, "-c", script], overrides=overrides)
@@ -72,13 +74,8 @@ def evaluate_php(instance: Instance, program: str, seconds: float, *properties: 
     error_handler = "set_exception_handler(function ($error) { echo PHP_EOL, $error->getMessage(); exit(1); });"
     print_result = f"echo {json.dumps(RESULT_MARKER)}, json_encode((object) $answer, JSON_THROW_ON_ERROR), PHP_EOL;"
     unit = f"trivet-run-{time.time_ns()}.service"
-    argv = instance_command(
-        instance,
-        unit,
-        seconds,
-        [str(instance.php_program), "-r", f"{error_handler}{program}{print_result}"],
-        *properties,
-    )
+    php = [str(instance.php_program), "-r", f"{error_handler}{program}{print_result}"]
+    argv = instance_command(instance, unit, seconds, php, *properties)
     result = subprocess.run(argv, stdin=subprocess.DEVNULL, capture_output=True, check=False)
     other_output, marker, payload = result.stdout.partition(RESULT_MARKER.encode())
     if result.returncode != 0 or not marker:
@@ -86,19 +83,6 @@ def evaluate_php(instance: Instance, program: str, seconds: float, *properties: 
         last_lines.take(result.stderr + other_output)
         raise AgentError(last_lines.end() or f"PHP exited with status code {result.returncode}")
     return dict(json.loads(payload.partition(b"\n")[0]))
-
-
-def variables_of(instance: Instance) -> dict[str, Any]:
-    return dict(json.loads(base64.b64decode(instance.environment.get("MAGENTO_CLOUD_VARIABLES", "")) or b"{}"))
-
-
-def account_of(instance: Instance) -> tuple[int, int]:
-    """Return the UID and GID of the instance's user."""
-    try:
-        entry = pwd.getpwnam(instance.user)
-    except KeyError as error:
-        raise AgentError(f"user {instance.user} does not exist on this node") from error
-    return entry.pw_uid, entry.pw_gid
 
 
 def as_user(user: str, *words: str) -> list[str]:
@@ -113,7 +97,7 @@ def instance_command(
     argv: Sequence[str],
     *properties: str,
     run_options: Sequence[str] = WAIT_OPTIONS,
-    overrides: Mapping[str, str] = NO_OVERRIDES,
+    overrides: Overrides = NO_OVERRIDES,
 ) -> list[str]:
     """Build the systemd-run command that runs a program inside an instance. Arguments are passed literally.
 
@@ -121,7 +105,6 @@ def instance_command(
         seconds: Run time limit, or None for no limit.
         properties: Additional unit properties.
         run_options: systemd-run options for standard streams and waiting.
-        overrides: Directories to mount instead of the instance's mounts, by target path.
 
     Raises:
         AgentError: An argument exceeds the kernel's length limit.
@@ -163,11 +146,7 @@ def run_streaming(argv: Sequence[str], seconds: float) -> tuple[int, str]:
     """
     last_lines = LastLines()
     with subprocess.Popen(
-        list(argv),
-        stdin=subprocess.DEVNULL,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        bufsize=0,
+        argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, bufsize=0
     ) as process:
         assert process.stdout is not None
         while chunk := process.stdout.read(READ_BYTES):
@@ -212,11 +191,8 @@ class LastLines:
 
 def wait_for_previous_run(instance: Instance, hook: str, seconds: float) -> None:
     unit = unit_of(instance, hook)
-    deadline = time.monotonic() + seconds
-    while is_active(unit):
-        if time.monotonic() > deadline:
-            raise AgentError(f"timed out waiting for {unit} from an earlier run to finish")
-        time.sleep(POLL_SECONDS)
+    if not wait_until(lambda: not is_active(unit), seconds, POLL_SECONDS):
+        raise AgentError(f"timed out waiting for {unit} from an earlier run to finish")
 
 
 def stop_hooks(instance: Instance) -> None:

@@ -19,9 +19,9 @@ from typing import Any
 
 from trivet.node.common.command import run_command
 from trivet.node.health.config import NodeConfig
-from trivet.node.services.application import hooks, logs
-from trivet.node.services.application.cron.scheduler import active_instance
+from trivet.node.services.application import logs
 from trivet.node.services.application.cron.state import CronState
+from trivet.node.services.application.instance import account_of, active_instance
 from trivet.node.services.application.releases import Store
 
 DAY_SECONDS = 86400
@@ -32,7 +32,7 @@ STAMP = ".trivet-expired"
 LOGROTATE_STATE = ".trivet-logrotate"
 LOGROTATE_SECONDS = 3000.0
 # copytruncate: a queue consumer keeps its log open for days.
-LOGROTATE = f"""{{pattern}} {{{{
+LOGROTATE = f"""{{
     daily
     maxsize {MAX_LOG_MIB}M
     rotate {RETENTION_DAYS}
@@ -41,7 +41,7 @@ LOGROTATE = f"""{{pattern}} {{{{
     notifempty
     compress
     copytruncate
-}}}}
+}}
 """
 
 
@@ -61,7 +61,7 @@ def run(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
         return (has_shared or not directory.is_relative_to(store.mount)) and directory.is_dir()
 
     # Drop root privileges: the application can place symlinks in its directories.
-    user, group = hooks.account_of(active)
+    user, group = account_of(active)
     os.setgroups([])
     os.setgid(group)
     os.setuid(user)
@@ -70,9 +70,8 @@ def run(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
         for name, days in EXPIRY_DAYS.items():
             if (directory := app.on_node(name)) and is_ours(directory):
                 removed += expire_daily(directory, days)
-    for directory in filter(
-        is_ours, dict.fromkeys(path for app in active.together for path in logs.app_log_directories(app))
-    ):
+    log_directories = dict.fromkeys(path for app in active.together for path in logs.app_log_directories(app))
+    for directory in filter(is_ours, log_directories):
         rotate(directory)
     return {"removed": removed}
 
@@ -80,7 +79,7 @@ def run(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
 def rotate(directory: Path) -> None:
     """Rotate the logs in a directory. The state file is stored there, because another node may do the next run."""
     with tempfile.NamedTemporaryFile("w", encoding="utf-8") as rules:
-        rules.write(LOGROTATE.format(pattern=f'"{directory}/*.log"'))
+        rules.write(f'"{directory}/*.log" {LOGROTATE}')
         rules.flush()
         run_command(["logrotate", f"--state={directory / LOGROTATE_STATE}", rules.name], LOGROTATE_SECONDS)
 

@@ -3,8 +3,10 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import os
+import pwd
 import re
 import shutil
 from collections.abc import Iterable, Mapping
@@ -34,6 +36,10 @@ DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 PROGRAMS = Path("/usr/bin")
 UNITS = Path("/etc/systemd/system")
 STOP_SECONDS = 120.0
+
+Overrides = Mapping[str, str]
+"""Directories to mount instead of, or inside, an instance's mounts, by target path."""
+NO_OVERRIDES: Overrides = {}
 
 
 @dataclass(frozen=True)
@@ -101,7 +107,6 @@ class Instance:
 
     @property
     def together(self) -> tuple[Instance, ...]:
-        """This instance and its companions."""
         return (self, *self.beside)
 
     @property
@@ -138,23 +143,18 @@ class Instance:
     def from_dict(cls, data: Mapping[str, Any]) -> Instance:
         try:
             formats.INSTANCE.checked(data)
-            mounts = tuple(Mount(**formats.known_keys(Mount, item)) for item in data["mounts"])
-            crons = tuple(
-                Cron(**{**formats.known_keys(Cron, item), "times": tuple(map(tuple, item["times"]))})
-                for item in data.get("crons", ())
-            )
-            beside = tuple(map(cls.from_dict, data.get("beside", ())))
-            instance = cls(
-                **{
-                    **formats.known_keys(cls, data),
-                    "mounts": mounts,
-                    "warm_up": tuple(data["warm_up"]),
-                    "crons": crons,
-                    "beside": beside,
-                    "extensions": tuple(data.get("extensions", ())),
-                    "disabled_extensions": tuple(data.get("disabled_extensions", ())),
-                }
-            )
+            tuples: dict[str, Any] = {
+                "mounts": tuple(Mount(**formats.known_keys(Mount, item)) for item in data["mounts"]),
+                "crons": tuple(
+                    Cron(**{**formats.known_keys(Cron, item), "times": tuple(map(tuple, item["times"]))})
+                    for item in data.get("crons", ())
+                ),
+                "beside": tuple(map(cls.from_dict, data.get("beside", ()))),
+                "warm_up": tuple(data["warm_up"]),
+                "extensions": tuple(data.get("extensions", ())),
+                "disabled_extensions": tuple(data.get("disabled_extensions", ())),
+            }
+            instance = cls(**formats.known_keys(cls, data) | tuples)
         except formats.LaterFormat as error:
             raise AgentError(f"cannot read the instance description: {error}") from error
         except (KeyError, TypeError, ValueError) as error:
@@ -163,7 +163,6 @@ class Instance:
         return instance
 
     def check(self) -> None:
-        """Raise ``AgentError`` for invalid names and for paths that escape the instance's directories."""
         if not NAME.fullmatch(self.name) or not self.name.startswith(f"{self.release}-"):
             raise AgentError(f"{self.name!r} is not a valid instance name for release {self.release!r}")
         parts = [Path(name).parts for name in self.files]
@@ -193,7 +192,6 @@ def created_at(name: str) -> float:
 
 
 def current() -> str | None:
-    """Return the name of this node's active instance, or None."""
     link = INSTANCES.default / CURRENT
     return str(link.readlink()) if link.is_symlink() else None
 
@@ -202,7 +200,30 @@ def load(name: str) -> Instance:
     path = INSTANCES.default / name / DESCRIPTION
     if not NAME.fullmatch(name) or not path.is_file():
         raise AgentError(f"this node has no instance {name} (available: {', '.join(list_names()) or 'none'})")
+    return read_description(path)
+
+
+def read_description(path: Path) -> Instance:
     return Instance.from_dict(json.loads(path.read_text(encoding="utf-8")))
+
+
+def active_instance() -> Instance | None:
+    name = current()
+    return load(name) if name else None
+
+
+def platform_variable(instance: Instance, name: str) -> dict[str, Any]:
+    """Decode the base64 JSON in ``MAGENTO_CLOUD_<name>``; empty if it is not set."""
+    return dict(json.loads(base64.b64decode(instance.environment.get(f"MAGENTO_CLOUD_{name}", "")) or b"{}"))
+
+
+def account_of(instance: Instance) -> tuple[int, int]:
+    """Return the UID and GID of the instance's user."""
+    try:
+        entry = pwd.getpwnam(instance.user)
+    except KeyError as error:
+        raise AgentError(f"user {instance.user} does not exist on this node") from error
+    return entry.pw_uid, entry.pw_gid
 
 
 def write(instance: Instance, gid: int) -> None:
@@ -263,13 +284,9 @@ def unit_lines(settings: Iterable[str]) -> list[str]:
     return [setting.replace("%", "%%") for setting in settings]
 
 
-def mount_settings(instance: Instance, overrides: Mapping[str, str] | None = None) -> list[str]:
-    """Return the unit settings that mount an instance's code and writable directories.
-
-    Args:
-        overrides: Directories to mount instead of, or inside, the instance's mounts, by target path.
-    """
-    folders = {mount.target: mount.source for mount in instance.mounts} | dict(overrides or {})
+def mount_settings(instance: Instance, overrides: Overrides = NO_OVERRIDES) -> list[str]:
+    """Return the unit settings that mount an instance's code and writable directories."""
+    folders = {mount.target: mount.source for mount in instance.mounts} | dict(overrides)
     mounts = [f"BindPaths={quote_path(source)}:{quote_path(target)}" for target, source in folders.items()]
     shared_memory = f"TemporaryFileSystem=/dev/shm:size={SHARED_MEMORY_MIB}M,mode=1777"
     return [f"BindReadOnlyPaths={instance.code}:{HOME}", *mounts, shared_memory]
@@ -291,17 +308,21 @@ def php_cli_settings(instance: Instance) -> list[str]:
     return [f"Environment=PHP_INI_SCAN_DIR={extensions}:{instance.directory}/{PHP_SETTINGS}"]
 
 
-def built_file_setting(instance: Instance, path: str) -> str:
-    """Return the unit setting that mounts the build's copy of a file over the one in a writable mount.
+def built_file_settings(instance: Instance, paths: Iterable[str]) -> list[str]:
+    """Return the unit settings that mount the build's copies of files over those in a writable mount.
 
-    ece-tools stores such files in ``init/``, and its deploy hook copies them into the mount. The setting has no effect
-    if the build has no such file. ``path`` is relative to the application root.
+    ece-tools stores such files in ``init/``, and its deploy hook copies them into the mount. A setting has no effect
+    if the build has no such file. ``paths`` are relative to the application root.
     """
-    return f"BindReadOnlyPaths=-{instance.code}/{BUILT}/{path}:{HOME}/{path}"
+    settings = []
+    for path in paths:
+        _ensure_mount_point(instance, path, account_of(instance))
+        settings.append(f"BindReadOnlyPaths=-{instance.code}/{BUILT}/{path}:{HOME}/{path}")
+    return settings
 
 
-def ensure_mount_point(instance: Instance, path: str, account: tuple[int, int]) -> None:
-    """Create the mount point for :func:`built_file_setting`. systemd would create it as root, unwritable by hooks."""
+def _ensure_mount_point(instance: Instance, path: str, account: tuple[int, int]) -> None:
+    """Create a file's mount point. systemd would create it as root, unwritable by hooks."""
     target = f"{HOME}/{path}"
     enclosing = [mount for mount in instance.mounts if target.startswith(f"{mount.target}/")]
     if not enclosing or not (instance.code / BUILT / path).is_file():
@@ -329,6 +350,11 @@ def is_active(unit: str) -> bool:
     return True
 
 
+def list_units(*filters: str) -> list[str]:
+    output = run_command(["systemctl", "list-units", "--plain", "--no-legend", *filters], 30.0).stdout
+    return [line.split()[0] for line in output.splitlines() if line.strip()]
+
+
 def stop(name: str) -> None:
     """Stop an instance after its in-flight requests have finished."""
     run_command(["systemctl", "stop", f"{UNIT}{name}.service"], STOP_SECONDS)
@@ -351,28 +377,22 @@ def create_mounts(instance: Instance, account: tuple[int, int], *, shared: bool)
         account: UID and GID of the owner.
         shared: Create the mounts on the shared volume instead of the local ones.
     """
+    mounts = [mount for mount in instance.mounts if mount.shared == shared]
     created = []
-    for mount in _outermost_first(item for item in instance.mounts if item.shared == shared):
-        path = Path(mount.source)
-        if not path.is_dir():
-            path.mkdir(mode=0o775, parents=True)
-            os.chown(path, *account)
-            created.append(str(path))
-    return created + _create_nested_mount_points(instance, account, shared=shared)
 
+    def create(path: Path) -> None:
+        path.mkdir(mode=0o775, parents=True)
+        os.chown(path, *account)
+        created.append(str(path))
 
-def _create_nested_mount_points(instance: Instance, account: tuple[int, int], *, shared: bool) -> list[str]:
-    """Create the mount points of nested mounts. systemd would create them as root."""
-    created = []
-    for outer in [item for item in instance.mounts if item.shared == shared]:
+    # Sorted, so that outer directories come first.
+    for source in sorted(mount.source for mount in mounts):
+        if not Path(source).is_dir():
+            create(Path(source))
+    # systemd would create the mount points of nested mounts as root.
+    for outer in mounts:
         for inner in instance.mounts:
             mount_point = Path(outer.source) / os.path.relpath(inner.target, outer.target)
             if inner.target.startswith(f"{outer.target}/") and not mount_point.exists():
-                mount_point.mkdir(mode=0o775, parents=True)
-                os.chown(mount_point, *account)
-                created.append(str(mount_point))
+                create(mount_point)
     return created
-
-
-def _outermost_first(mounts: Iterable[Mount]) -> list[Mount]:
-    return sorted(mounts, key=lambda mount: mount.source)

@@ -9,8 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.services.application import instance
-from trivet.node.services.application.instance import Instance
+from trivet.node.services.application.instance import Instance, active_instance
 from trivet.node.services.application.shell import exec_program
 from trivet.node.services.application.workers import WORKER
 from trivet.node.specs.application import UNIT
@@ -34,12 +33,10 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 
 
 def run_logs(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    name = instance.current()
-    app_logs = app_log_files(instance.load(name)) if name is not None else {}
+    app_logs = app_log_files(active) if (active := active_instance()) else {}
     if not args.name:
         return {"logs": [*FILES, *JOURNAL, *app_logs]}
-    argv = reader_command(args.name, app_logs, args.lines, follow=args.follow)
-    return exec_program(argv)
+    return exec_program(reader_command(args.name, app_logs, args.lines, follow=args.follow))
 
 
 def reader_command(name: str, app_logs: Mapping[str, Path], lines: int, *, follow: bool) -> list[str]:

@@ -17,6 +17,7 @@ import stat
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from trivet.node.common.command import run_command
 
@@ -112,7 +113,7 @@ class Merge:
         if _has_same_content(source, target, has_data=is_renamed or not _has_attribute(written, NO_DATA)):
             self._copy_permissions(path, status)
             return
-        if target.is_dir() and not target.is_symlink():
+        if _is_directory(target):
             yield from self._remove(path, float("inf"))
         elif os.path.lexists(target):
             self._back_up(path)
@@ -130,13 +131,13 @@ class Merge:
         target = self._target / path
         if not before:
             return
-        if target.is_dir() and not target.is_symlink():
+        if _is_directory(target):
             for name in sorted(_names(target)):
                 yield from self._remove(f"{path}/{name}", before)
             status = target.stat()
             with contextlib.suppress(OSError):  # Another process wrote to it.
                 target.rmdir()
-                self._record(folder=path, mode=stat.S_IMODE(status.st_mode), owner=[status.st_uid, status.st_gid])
+                self._record(folder=path, **_permissions(status))
                 yield path
         elif os.path.lexists(target) and (self._is_backed_up(path) or _written_at(target) < before):
             self._back_up(path)
@@ -157,17 +158,16 @@ class Merge:
         target = self._target / path
         status = target.lstat()
         if (status.st_uid, status.st_gid) != (wanted.st_uid, wanted.st_gid):
-            self._record(rights=path, mode=stat.S_IMODE(status.st_mode), owner=[status.st_uid, status.st_gid])
+            self._record(rights=path, **_permissions(status))
             os.chown(target, wanted.st_uid, wanted.st_gid, follow_symlinks=False)
         if not stat.S_ISLNK(status.st_mode) and stat.S_IMODE(status.st_mode) != stat.S_IMODE(wanted.st_mode):
-            self._record(rights=path, mode=stat.S_IMODE(status.st_mode), owner=[status.st_uid, status.st_gid])
+            self._record(rights=path, **_permissions(status))
             target.chmod(stat.S_IMODE(wanted.st_mode))
 
     def _record(self, **values: object) -> None:
         """Append an undo record for a change that has no backup file."""
         with self._log.open("a", encoding="utf-8") as stream:
             stream.write(json.dumps(values) + "\n")
-            stream.flush()
 
     def revert(self) -> int:
         """Undo the merge, if any, and return the number of changed files and directories."""
@@ -186,25 +186,24 @@ class Merge:
         shutil.rmtree(self._files.parent, ignore_errors=True)
         return changed
 
-    def _undo(self, record: dict[str, object]) -> int:
+    def _undo(self, record: dict[str, Any]) -> int:
         if "new" in record:
-            target = self._target / str(record["new"])
-            with contextlib.suppress(FileNotFoundError, OSError):  # Keep a directory that others wrote to.
-                if target.is_dir() and not target.is_symlink():
+            target = self._target / record["new"]
+            with contextlib.suppress(OSError):  # Keep a directory that others wrote to.
+                if _is_directory(target):
                     target.rmdir()
                 else:
                     target.unlink()
                 return 1
             return 0
-        target = self._target / str(record.get("folder") or record["rights"])
+        target = self._target / (record.get("folder") or record["rights"])
         if "folder" in record:
             target.mkdir(parents=True, exist_ok=True)
         with contextlib.suppress(FileNotFoundError):
-            owner = record["owner"]
-            assert isinstance(owner, list)
-            os.chown(target, *owner, follow_symlinks=False)
+            uid, gid = record["owner"]
+            os.chown(target, uid, gid, follow_symlinks=False)
             if not target.is_symlink():
-                target.chmod(int(str(record["mode"])))
+                target.chmod(record["mode"])
             return 1
         return 0
 
@@ -232,9 +231,16 @@ def _is_complete_record(line: str) -> bool:
         return False
 
 
+def _permissions(status: os.stat_result) -> dict[str, object]:
+    return {"mode": stat.S_IMODE(status.st_mode), "owner": [status.st_uid, status.st_gid]}
+
+
+def _is_directory(path: Path) -> bool:
+    return path.is_dir() and not path.is_symlink()
+
+
 def _names(directory: Path) -> set[str]:
-    with os.scandir(directory) as scan:
-        return {entry.name for entry in scan}
+    return {path.name for path in directory.iterdir()}
 
 
 def _written_at(path: Path) -> float:

@@ -75,10 +75,6 @@ def _mount(overlay_dir: Path) -> None:
     )
 
 
-def has_overlays(instance: Instance) -> bool:
-    return (OVERLAYS / instance.name / CREATED_FILE).exists()
-
-
 def remove_overlays(instance: Instance) -> None:
     directory = OVERLAYS / instance.name
     for overlay_dir in directory.glob("*/seen"):
@@ -112,9 +108,9 @@ def publish(instance: Instance, store: Store) -> int:
     Raises:
         AgentError: A write failed. The replaced files are retained for :func:`revert`.
     """
-    if not has_overlays(instance):
-        return 0
     directory = OVERLAYS / instance.name
+    if not (directory / CREATED_FILE).exists():
+        return 0
     since = float(json.loads((directory / CREATED_FILE).read_text(encoding="utf-8")))
     changed = 0
     with _locked(store):
@@ -123,10 +119,9 @@ def publish(instance: Instance, store: Store) -> int:
             overlay_dir = directory / str(index)
             if not is_mounted(overlay_dir / "seen"):  # The node has rebooted since the hook ran.
                 _mount(overlay_dir)
+            merge = _merge(instance, store, index, mount, overlay_dir, had_failed_deploy=had_failed_deploy)
             try:
-                changed += _merge(
-                    instance, store, index, mount, overlay_dir, had_failed_deploy=had_failed_deploy
-                ).apply(Overlay(overlay_dir / "written", overlay_dir / "seen", since))
+                changed += merge.apply(Overlay(overlay_dir / "written", overlay_dir / "seen", since))
             except OSError as error:
                 raise AgentError(f"cannot publish the deploy hook's changes to {mount.target}: {error}") from error
     remove_overlays(instance)
@@ -165,12 +160,12 @@ def _backup_directory(store: Store, name: str) -> Path:
 def revert(instance: Instance, store: Store) -> int:
     """Undo the hook's changes and return the number of changed files and directories. Any node may call this."""
     remove_overlays(instance)
-    if not _backup_directory(store, instance.name).exists():
+    backups = _backup_directory(store, instance.name)
+    if not backups.exists():
         return 0
     with _locked(store):
         changed = sum(
-            Merge(Path(mount.source), _backup_directory(store, instance.name) / str(index)).revert()
-            for index, mount in _shared_mounts(instance)
+            Merge(Path(mount.source), backups / str(index)).revert() for index, mount in _shared_mounts(instance)
         )
         delete_backups(instance.name, store)
     return changed

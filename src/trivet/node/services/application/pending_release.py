@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import shutil
 
 from trivet.node.common.errors import AgentError
@@ -98,7 +97,7 @@ def revert(target: Instance, store: Store) -> None:
     """
     for app in target.together:
         mount_overlay.revert(app, store)
-    recorded = set(_recorded_names(store))
+    recorded = _recorded_names(store)
     for app in target.together:
         if app.name not in recorded:
             generated.remove_archive(app.name, store)
@@ -141,7 +140,7 @@ def _recorded_names(store: Store) -> list[str]:
         # An instance with an unreadable description keeps its files.
         names.append(path.stem)
         with contextlib.suppress(OSError, ValueError, AgentError):
-            names += [app.name for app in Instance.from_dict(json.loads(path.read_text(encoding="utf-8"))).beside]
+            names += [app.name for app in instance.read_description(path).beside]
     return names
 
 

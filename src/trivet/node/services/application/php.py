@@ -89,15 +89,8 @@ def link_settings(instance: Instance, inventory: InventoryPhp) -> None:
         # The profiler, vendor extensions, and any others missing from the extension table.
         others = (ETC / instance.php / interface / "conf.d").glob("*.ini")
         settings = (ETC / inventory.version / interface / "conf.d").glob(ROLE_SETTINGS)
-        links = {
-            **{
-                path.name: path
-                for path in others
-                if extension_of(path) not in excluded and not path.match(ROLE_SETTINGS)
-            },
-            **{path.name: path for path in settings},
-            **extensions,
-        }
+        paths = [path for path in others if extension_of(path) not in excluded and not path.match(ROLE_SETTINGS)]
+        links = {path.name: path for path in (*paths, *settings)} | extensions
         _replace_links(instance.directory / name, links)
 
 

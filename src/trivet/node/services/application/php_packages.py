@@ -35,10 +35,8 @@ UPGRADED_PHP = re.compile(r"^Inst (php\d\S*) \[", re.MULTILINE)
 
 def required(instances: Iterable[Instance], inventory: InventoryPhp) -> list[str]:
     packages: set[str] = set()
+    unlisted = [name for name in inventory.extensions if name not in table.PACKAGES and name not in table.PACKAGE_OF]
     for instance in _with_own_php(instances):
-        unlisted = [
-            name for name in inventory.extensions if name not in table.PACKAGES and name not in table.PACKAGE_OF
-        ]
         # The role has already installed these for the inventory's version, possibly under other names.
         names = (*INTERFACES, *(unlisted if instance.php != inventory.version else ()))
         packages.update(f"php{instance.php}-{name}" for name in names)
@@ -46,8 +44,8 @@ def required(instances: Iterable[Instance], inventory: InventoryPhp) -> list[str
     return sorted(packages)
 
 
-def versions_of(instances: Iterable[Instance]) -> list[str]:
-    return sorted({instance.php for instance in _with_own_php(instances)})
+def _other_versions(instances: Iterable[Instance], inventory: InventoryPhp) -> list[str]:
+    return sorted({instance.php for instance in _with_own_php(instances)} - {inventory.version})
 
 
 def _with_own_php(instances: Iterable[Instance]) -> Iterator[Instance]:
@@ -83,9 +81,8 @@ def install(instances: Sequence[Instance], inventory: InventoryPhp, files: Seque
             return []
         before = installed()
         _pin_default(inventory.version)
-        for version in versions_of(instances):
-            if version != inventory.version:
-                mask_pool(version)
+        for version in _other_versions(instances, inventory):
+            mask_pool(version)
         run_command([*UNATTENDED, "dpkg", "--configure", "--pending"], INSTALL_SECONDS)
         if files:
             run_command([*APT, "install", "--", *files], INSTALL_SECONDS)
@@ -147,7 +144,7 @@ def add_monitoring(instances: Iterable[Instance], inventory: InventoryPhp, *, pr
         profiler: Whether to try apt for a missing profiler, which takes seconds.
     """
     warnings = []
-    for version in (version for version in versions_of(instances) if version != inventory.version):
+    for version in _other_versions(instances, inventory):
         packages = [f"php{version}-{name}" for name in inventory.profiler if profiler]
         try:
             if packages and not set(packages) <= (present := installed()).keys():
@@ -164,13 +161,14 @@ def add_monitoring(instances: Iterable[Instance], inventory: InventoryPhp, *, pr
 
 
 def _enable_vendor(version: str, vendor: str, command: str) -> None:
-    def is_enabled() -> bool:
-        return vendor in map(php.extension_of, (php.ETC / version / "fpm" / "conf.d").glob("*.ini"))
-
-    if not is_enabled():
+    if vendor not in _enabled_extensions(version):
         run_command([*UNATTENDED, "sh", "-c", command], INSTALL_SECONDS)
-        if not is_enabled():
+        if vendor not in _enabled_extensions(version):
             raise AgentError(f"`{command}` did not enable the extension; check that the vendor supports this version")
+
+
+def _enabled_extensions(version: str) -> set[str]:
+    return set(map(php.extension_of, (php.ETC / version / "fpm" / "conf.d").glob("*.ini")))
 
 
 def apply_inventory(inventory: InventoryPhp) -> bool:
@@ -180,7 +178,7 @@ def apply_inventory(inventory: InventoryPhp) -> bool:
     if repointed:
         _pin_default(inventory.version)
     etc = php.ETC / inventory.version
-    enabled = set(map(php.extension_of, (etc / "fpm" / "conf.d").glob("*.ini")))
+    enabled = _enabled_extensions(inventory.version)
     base = table.loaded_extensions(inventory.version, ())
     added = set(table.loaded_extensions(inventory.version, inventory.extensions)).difference(base)
     disabled = [name for name in sorted(added - enabled) if (etc / "mods-available" / f"{name}.ini").is_file()]

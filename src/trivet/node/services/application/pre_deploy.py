@@ -6,11 +6,14 @@ from __future__ import annotations
 import argparse
 from collections.abc import Mapping
 from dataclasses import asdict, replace
+from functools import partial
 from typing import Any
 
 from trivet.node.common.errors import AgentError
 from trivet.node.services.application import instance, pending_release, recipes, schema, sessions, static
+from trivet.node.services.application.arguments import add_command
 from trivet.node.services.application.instance import Instance
+from trivet.node.services.application.shell import NO_RELEASE
 from trivet.node.services.application.upgrade import forecast
 
 UPGRADE_REASON = "the deploy hook runs setup:upgrade, which recreates the database triggers"
@@ -18,18 +21,14 @@ SESSION_MOVE_REASON = "sessions must be copied to the other Redis instance"
 
 
 def add_commands(commands: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    for name, run, help_text in (
-        ("schema", run_schema, "list the modules whose database schema differs from the active release"),
-        ("foresee", run_foresee, "check whether setup:upgrade is needed; if not, the deploy hook skips it"),
-        ("extend", run_extend, "apply the planned additive database changes"),
-        ("follow-up", run_follow_up, "plan the trigger updates for newly added columns"),
-        ("static", run_static, "prepare static content before the deploy hook; output goes to standard error"),
-    ):
-        parser = commands.add_parser(name, help=help_text)
-        parser.add_argument("instance")
-        parser.set_defaults(run=run)
-        if run is run_static:
-            parser.add_argument("--timeout", type=float, required=True, metavar="SECONDS")
+    add = partial(add_command, commands)
+    add("schema", run_schema, "list the modules whose database schema differs from the active release", "instance")
+    add("foresee", run_foresee, "check whether setup:upgrade is needed; if not, the deploy hook skips it", "instance")
+    add("extend", run_extend, "apply the planned additive database changes", "instance")
+    add("follow-up", run_follow_up, "plan the trigger updates for newly added columns", "instance")
+    add(
+        "static", run_static, "prepare static content before the deploy hook; output goes to standard error", "instance"
+    ).add_argument("--timeout", type=float, required=True, metavar="SECONDS")
 
 
 def run_schema(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
@@ -43,7 +42,7 @@ def run_schema(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str
 def run_foresee(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     """Predict the release's database changes. ``forecast`` is null if only the release's own commands can tell."""
     target = instance.load(args.instance)
-    active = _active_counterpart(target)
+    active = pending_release.same_application(instance.active_instance(), target)
     if active is None:
         return {"forecast": asdict(forecast.Forecast(("this is the first deploy",))), "static": False}
     reasons: tuple[str, ...] = (SESSION_MOVE_REASON,) if sessions.will_move(target, active) else ()
@@ -69,13 +68,8 @@ def run_static(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str
     return {"done": pending_release.provide_static(target, _require_active_counterpart(target), args.timeout)}
 
 
-def _active_counterpart(target: Instance) -> Instance | None:
-    name = instance.current()
-    return pending_release.same_application(instance.load(name) if name else None, target)
-
-
 def _require_active_counterpart(target: Instance) -> Instance:
-    active = _active_counterpart(target)
+    active = pending_release.same_application(instance.active_instance(), target)
     if active is None:
-        raise AgentError("no release serves on this node")
+        raise AgentError(NO_RELEASE)
     return active

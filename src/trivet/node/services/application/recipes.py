@@ -30,8 +30,6 @@ class Script:
 
 @dataclass(frozen=True)
 class Recipe(ABC):
-    """The deploy hook of an instance."""
-
     instance: Instance
 
     @property

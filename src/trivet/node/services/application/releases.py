@@ -11,7 +11,7 @@ import re
 import shutil
 import stat
 import time
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any, BinaryIO
@@ -24,7 +24,7 @@ from trivet.node.health import formats
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.desired_state import Thresholds
 from trivet.node.services.application.instance import NAME as INSTANCE_NAME
-from trivet.node.services.application.instance import Instance
+from trivet.node.services.application.instance import Instance, read_description
 from trivet.node.specs.application import HOME, RELEASES, STORE
 from trivet.node.specs.files import MOUNT
 
@@ -47,18 +47,26 @@ class Store:
     def __init__(self, config: NodeConfig) -> None:
         self.mount = config.terms[MOUNT]
         self.directory = self.mount / STORE
+        self.archives, self.instances = self.directory / "releases", self.directory / "instances"
 
-    def ready(self) -> None:
-        """Check that the volume is mounted, and create the directories."""
+    @classmethod
+    def of(cls, config: Mapping[str, Any]) -> Store:
+        """Return the store for the content of ``node.json``."""
+        return cls(NodeConfig.from_mapping(config))
+
+    def _check_mounted(self) -> None:
         if not is_mounted(self.mount):
             raise AgentError(f"{self.mount} is not mounted")
-        for directory in (self.directory, self.directory / "releases", self.directory / "instances"):
+
+    def ready(self) -> None:
+        self._check_mounted()
+        for directory in (self.directory, self.archives, self.instances):
             directory.mkdir(mode=0o700, exist_ok=True)
 
     def archive(self, release: str) -> Path:
         if not NAME.fullmatch(release):
             raise AgentError(f"{release!r} is not a valid release name")
-        return self.directory / "releases" / f"{release}.tar.zst"
+        return self.archives / f"{release}.tar.zst"
 
     def receive(self, release: str, sha256: str, source: BinaryIO) -> bool:
         """Store an archive and verify its checksum. Return False if it was already stored."""
@@ -84,7 +92,7 @@ class Store:
         return True
 
     def _remove_abandoned(self) -> None:
-        for partial in (self.directory / "releases").glob("*.part"):
+        for partial in self.archives.glob("*.part"):
             with suppress(FileNotFoundError):
                 if time.time() - partial.stat().st_mtime > ABANDONED_SECONDS:
                     partial.unlink()
@@ -92,35 +100,33 @@ class Store:
     def record(self, instance: Instance) -> None:
         """Record the instance that rejoining nodes must activate before they receive traffic."""
         self.ready()
-        replace_file(self.directory / "instances" / f"{instance.name}.json", json.dumps(instance.to_dict()), PRIVATE)
+        replace_file(self.instances / f"{instance.name}.json", json.dumps(instance.to_dict()), PRIVATE)
         replace_file(
             self.directory / RECORD, json.dumps({"instance": instance.name, "release": instance.release}), PRIVATE
         )
 
     def recorded(self) -> Instance | None:
         """Return the environment's recorded instance, or None before the first deploy."""
-        if not is_mounted(self.mount):
-            raise AgentError(f"{self.mount} is not mounted")
+        self._check_mounted()
         path = self.directory / RECORD
         if not path.exists():
             return None
         try:
             name = formats.SERVED_INSTANCE.checked(json.loads(path.read_text(encoding="utf-8")))["instance"]
-            text = (self.directory / "instances" / f"{name}.json").read_text(encoding="utf-8")
-            return Instance.from_dict(json.loads(text))
+            return read_description(self.instances / f"{name}.json")
         except (OSError, ValueError, KeyError, TypeError) as error:
             raise AgentError(f"cannot read {path}: {error}") from error
 
     def load_instance(self, name: str) -> Instance:
-        path = self.directory / "instances" / f"{name}.json"
+        path = self.instances / f"{name}.json"
         if not INSTANCE_NAME.fullmatch(name) or not path.is_file():
             raise AgentError(f"the shared volume has no instance {name}")
-        return Instance.from_dict(json.loads(path.read_text(encoding="utf-8")))
+        return read_description(path)
 
     def kept(self) -> list[Instance]:
         """Return the instances available for rollback, skipping unreadable ones."""
         instances = []
-        for path in sorted((self.directory / "instances").glob("*.json")):
+        for path in sorted(self.instances.glob("*.json")):
             with suppress(AgentError, OSError, ValueError):
                 instances.append(self.load_instance(path.stem))
         return instances
@@ -132,11 +138,11 @@ class Store:
         """
         recorded = self.recorded()
         self._remove_abandoned()
-        archives = sorted((self.directory / "releases").glob("*.tar.zst"), key=lambda path: path.stat().st_mtime)
+        archives = sorted(self.archives.glob("*.tar.zst"), key=lambda path: path.stat().st_mtime)
         in_use = {app.release for app in recorded.together} if recorded else set()
         removed = expired_releases([release_of(path) for path in archives if release_of(path) not in in_use])
         for release in removed:
-            for path in (self.directory / "instances").glob(f"{release}-*.json"):
+            for path in self.instances.glob(f"{release}-*.json"):
                 path.unlink(missing_ok=True)
             self.archive(release).unlink(missing_ok=True)
         return removed
@@ -227,7 +233,6 @@ def create_mount_points(instance: Instance) -> None:
 
 
 def prune(in_use: Collection[str]) -> list[str]:
-    """Remove the oldest unused releases beyond the retention count and return their names."""
     removed = expired_releases([name for name in list_names() if name not in in_use])
     for name in removed:
         shutil.rmtree(RELEASES.default / name, ignore_errors=True)
@@ -246,7 +251,7 @@ def _remove_partial_releases() -> None:
 
 def store_facts(store: Store) -> dict[str, Any]:
     recorded = store.recorded()
-    archives = sorted(release_of(path) for path in (store.directory / "releases").glob("*.tar.zst"))
+    archives = sorted(release_of(path) for path in store.archives.glob("*.tar.zst"))
     return {
         "recorded": recorded.name if recorded else None,
         "archives": archives,

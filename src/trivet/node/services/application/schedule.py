@@ -49,7 +49,6 @@ class Cron:
         return datetime.fromtimestamp(minute * 60, ZoneInfo(self.timezone) if self.timezone else None)
 
     def _skipped(self, minute: int, local_time: datetime) -> Iterator[datetime]:
-        """Yield the local times skipped between the previous minute and this one."""
         before = self._local_time(minute - 1).replace(tzinfo=None)
         skipped = (local_time.replace(tzinfo=None) - before) // timedelta(minutes=1)
         if 1 < skipped <= MAX_SKIPPED_MINUTES:

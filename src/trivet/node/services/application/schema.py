@@ -14,6 +14,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 
+from trivet.node.services.application.releases import checksum
 from trivet.node.specs.application import BUILT
 
 CODE_DIRECTORIES = ("app/code", "app/design", "vendor")
@@ -90,8 +91,7 @@ def _checksums(code: Path, is_relevant: Callable[[str], bool]) -> Iterator[tuple
             relative = directory[len(str(code)) + 1 :]
             for name in files:
                 if is_relevant(f"{relative}/{name}"):
-                    with Path(directory, name).open("rb") as stream:
-                        yield f"{relative}/{name}", hashlib.file_digest(stream, "sha256").hexdigest()
+                    yield f"{relative}/{name}", checksum(Path(directory, name))
 
 
 def _walk(top: Path) -> Iterator[tuple[str, list[str], list[str]]]:

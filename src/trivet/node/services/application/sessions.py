@@ -3,8 +3,6 @@
 
 from __future__ import annotations
 
-import base64
-import json
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
@@ -12,7 +10,7 @@ from typing import Any
 from trivet.node.common.errors import AgentError
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.application import magento, settings, sql
-from trivet.node.services.application.instance import Instance
+from trivet.node.services.application.instance import Instance, platform_variable
 from trivet.node.services.redis.collect import RedisClient, RedisReplyError
 
 RELATIONSHIPS = ("redis-session", "valkey-session", "redis", "valkey")
@@ -52,7 +50,7 @@ def will_move(instance: Instance, active: Instance) -> bool:
 
 
 def _session_port(instance: Instance) -> int | None:
-    relationships = json.loads(base64.b64decode(instance.environment.get("MAGENTO_CLOUD_RELATIONSHIPS", "")) or b"{}")
+    relationships = platform_variable(instance, "RELATIONSHIPS")
     return next((int(relationships[name][0]["port"]) for name in RELATIONSHIPS if relationships.get(name)), None)
 
 

@@ -15,19 +15,18 @@ from trivet.node.services.application import hooks, magento
 from trivet.node.services.application.instance import Instance
 from trivet.node.specs.application import HOME, is_instance_private
 
+TARGET = f"{HOME}/{magento.SETTINGS_DIRECTORY}"
 TIMEOUT_SECONDS = 120.0
 
 
 def directory_of(instance: Instance) -> Path | None:
     """Return an instance's settings directory, or None if the settings are part of the code."""
-    target = f"{HOME}/{magento.SETTINGS_DIRECTORY}"
-    return next((Path(mount.source) for mount in instance.mounts if mount.target == target), None)
+    return next((Path(mount.source) for mount in instance.mounts if mount.target == TARGET), None)
 
 
 def seed(instance: Instance, active: Instance | None) -> None:
     """Copy the active instance's settings into the instance's own settings directory, if that is empty."""
-    target = f"{HOME}/{magento.SETTINGS_DIRECTORY}"
-    mount = next((item for item in instance.mounts if item.target == target and is_instance_private(item.source)), None)
+    mount = next((item for item in instance.mounts if item.target == TARGET and is_instance_private(item.source)), None)
     if mount is None or any(Path(mount.source).iterdir()):
         return
     source = (directory_of(active) if active else None) or Path(mount.begins_as)
@@ -48,15 +47,7 @@ def rewrite_env_php(instance: Instance, active: Instance | None, *, keep_key: bo
     if directory is None or not is_instance_private(str(directory)) or not (directory / magento.SETTINGS).is_file():
         return
     active_directory = directory_of(active) if active else None
-    arguments = [
-        str(directory / magento.SETTINGS),
-        str((active_directory or directory) / magento.SETTINGS),
-        "key" if keep_key else "",
-    ]
-    prefix = f"t{time.time_ns() // 10**6:x}_"
-    run_command(
-        hooks.as_user(
-            instance.user, str(instance.php_program), "-r", magento.REWRITE_ENV_PHP, "--", *arguments, prefix
-        ),
-        TIMEOUT_SECONDS,
-    )
+    files = (str(item / magento.SETTINGS) for item in (directory, active_directory or directory))
+    arguments = [*files, "key" if keep_key else "", f"t{time.time_ns() // 10**6:x}_"]
+    php = [str(instance.php_program), "-r", magento.REWRITE_ENV_PHP, "--", *arguments]
+    run_command(hooks.as_user(instance.user, *php), TIMEOUT_SECONDS)

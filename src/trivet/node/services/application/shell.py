@@ -7,8 +7,6 @@ These print no JSON result. The requested program replaces the agent process, ke
 from __future__ import annotations
 
 import argparse
-import base64
-import json
 import os
 import pwd
 import sys
@@ -17,8 +15,9 @@ from collections.abc import Mapping, Sequence
 from typing import Any, NoReturn
 
 from trivet.node.common.errors import AgentError
-from trivet.node.services.application import hooks, instance
-from trivet.node.services.application.instance import Instance
+from trivet.node.services.application import hooks
+from trivet.node.services.application.arguments import add_command
+from trivet.node.services.application.instance import Instance, active_instance, platform_variable
 
 FRAGMENT_BYTES = 4 * 1024 * 1024
 STREAMING_REPLICATION = (
@@ -39,7 +38,6 @@ CLIENTS: Mapping[str, Sequence[str]] = {
         *("--skip-add-locks", "--max-allowed-packet=1G"),
     ),
 }
-RELATIONSHIPS = "MAGENTO_CLOUD_RELATIONSHIPS"
 SCHEME = "mysql"
 NO_RELEASE = "no release serves on this node"
 """The controller matches this text, so it must not change."""
@@ -51,28 +49,24 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
     parser = subparsers.add_parser("application", help="access the active application on this node")
     parser.add_argument("--of", default="", metavar="NAME", help="application name, if there are several")
     commands = parser.add_subparsers(required=True)
-    commands.add_parser("describe", help="show mounts, relationships, crons and workers").set_defaults(run=run_describe)
-    shell = commands.add_parser("shell", help="run a shell or a command as the application's user")
+    add_command(commands, "describe", run_describe, "show mounts, relationships, crons and workers")
+    shell = add_command(commands, "shell", run_shell, "run a shell or a command as the application's user")
     shell.add_argument("words", nargs="*")
-    shell.set_defaults(run=run_shell)
-    database = commands.add_parser("database", help="run a database client for a relationship")
+    database = add_command(commands, "database", run_database, "run a database client for a relationship")
     database.add_argument("client", choices=CLIENTS)
     database.add_argument("relationship")
     database.add_argument("--table", action="append", default=[], help="dump only this table")
     database.add_argument("--schema", default="", help="use this database instead of the relationship's")
     database.add_argument("words", nargs="*")
-    database.set_defaults(run=run_database)
 
 
 def active_application(application: str) -> Instance:
     """Return an application's active instance. An empty name selects the default application."""
-    name = instance.current()
-    if name is None:
+    if (active := active_instance()) is None:
         raise AgentError(NO_RELEASE)
-    instances = instance.load(name).together
-    app = next((candidate for candidate in instances if application in ("", candidate.application)), None)
+    app = next((candidate for candidate in active.together if application in ("", candidate.application)), None)
     if app is None:
-        names = ", ".join(candidate.application for candidate in instances)
+        names = ", ".join(candidate.application for candidate in active.together)
         raise AgentError(f"application {application!r} is not active on this node (available: {names})")
     return app
 
@@ -125,8 +119,7 @@ def exec_program(argv: Sequence[str]) -> NoReturn:
 
 def relationships(app: Instance) -> dict[str, Mapping[str, Any]]:
     """Return the first endpoint of each of an instance's relationships, by name."""
-    decoded = json.loads(base64.b64decode(app.environment.get(RELATIONSHIPS, "e30=")))
-    return {name: items[0] for name, items in sorted(decoded.items())}
+    return {name: items[0] for name, items in sorted(platform_variable(app, "RELATIONSHIPS").items())}
 
 
 def database_of(endpoints: Mapping[str, Mapping[str, Any]], name: str) -> Mapping[str, Any]:

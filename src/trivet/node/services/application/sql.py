@@ -79,6 +79,10 @@ def read_env_php(instance: Instance) -> dict[str, Any]:
     )
 
 
+def database_of(instance: Instance) -> Database:
+    return database_from_env_php(read_env_php(instance), instance.user)
+
+
 def database_from_env_php(settings: Mapping[str, Any], user: str) -> Database:
     try:
         access = settings["db"]["connection"]["default"]

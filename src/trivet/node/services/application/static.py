@@ -19,7 +19,7 @@ from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.health.formats import STATIC_SOURCES
 from trivet.node.services.application import generated, hooks, magento, recipes, settings, sql
-from trivet.node.services.application.instance import Instance
+from trivet.node.services.application.instance import Instance, Overrides, platform_variable
 from trivet.node.specs.application import BUILT
 from trivet.node.specs.magento import STATIC_BY_BUILD
 
@@ -56,17 +56,10 @@ def is_generated(instance: Instance) -> bool:
     return bool(_read_sources(instance))
 
 
-def provide(instance: Instance, active: Instance, seconds: float, overrides: Mapping[str, str]) -> str:
-    """Reuse or regenerate an instance's static content. Return why it was regenerated, or an empty string.
-
-    Args:
-        overrides: Directories to mount instead of the instance's mounts, by target path.
-    """
+def provide(instance: Instance, active: Instance, seconds: float, overrides: Overrides) -> str:
+    """Reuse or regenerate an instance's static content. Return why it was regenerated, or an empty string."""
     (generated.directory_of(instance) / SOURCES_FILE).unlink(missing_ok=True)
-    previous, current = (
-        _read_sources(active),
-        {"files": files_checksum(instance.code), "stores": _stores_checksum(instance)},
-    )
+    previous, current = _read_sources(active), _current_sources(instance)
     if previous == current:
         generated.seed(instance, active, reset=True)
         _write_sources(instance, current)
@@ -80,25 +73,23 @@ def provide(instance: Instance, active: Instance, seconds: float, overrides: Map
     _write_sources(instance, current)
     if not previous:
         return "the sources of the previous content are unknown"
-    return (
-        "files have changed"
-        if previous["files"] != current["files"]
-        else "stores, themes or their settings have changed"
-    )
+    if previous["files"] != current["files"]:
+        return "files have changed"
+    return "stores, themes or their settings have changed"
 
 
-def refresh_after_hook(instance: Instance, seconds: float, overrides: Mapping[str, str]) -> None:
+def refresh_after_hook(instance: Instance, seconds: float, overrides: Overrides) -> None:
     """After the hook, record the sources of the content it generated, or regenerate content that it invalidated."""
     if not (previous := _read_sources(instance)):
         # If this fails, the next deploy regenerates the content.
         with contextlib.suppress(AgentError):
-            _write_sources(instance, {"files": files_checksum(instance.code), "stores": _stores_checksum(instance)})
+            _write_sources(instance, _current_sources(instance))
     elif (stores := _stores_checksum(instance)) != previous["stores"]:
         _generate(instance, seconds, overrides)
         _write_sources(instance, {**previous, "stores": stores})
 
 
-def _generate(instance: Instance, seconds: float, overrides: Mapping[str, str]) -> None:
+def _generate(instance: Instance, seconds: float, overrides: Overrides) -> None:
     recipe = recipes.of(instance)
     assert recipe is not None, "static content is generated separately only with a recipe"
     script = recipe.static()
@@ -133,9 +124,13 @@ def _stores_checksum(instance: Instance) -> str:
     env_php = sql.read_env_php(instance)
     database = sql.database_from_env_php(env_php, instance.user)
     rows = database.ask(";".join(text.format(database.table(name)) for name, text in QUERIES.items()))
-    variables = {**instance.environment, **hooks.variables_of(instance)}
+    variables = {**instance.environment, **platform_variable(instance, "VARIABLES")}
     parts = [rows, env_php.get("system"), {name: value for name, value in variables.items() if VARIABLE.search(name)}]
     return hashlib.sha256(json.dumps(parts, sort_keys=True).encode()).hexdigest()
+
+
+def _current_sources(instance: Instance) -> dict[str, str]:
+    return {"files": files_checksum(instance.code), "stores": _stores_checksum(instance)}
 
 
 def _read_sources(instance: Instance) -> dict[str, str]:

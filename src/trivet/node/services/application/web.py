@@ -11,13 +11,14 @@ from __future__ import annotations
 import contextlib
 import socket
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from urllib.parse import urljoin, urlsplit, urlunsplit
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
+from trivet.node.common.wait import attempts, wait_until
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, http_get
 from trivet.node.health.http import Response, exchange
@@ -148,11 +149,8 @@ def warm(instance: Instance, redirects: int = REDIRECTS) -> list[PageResult]:
 
 def _warm_one(instance: Instance, redirects: int) -> list[PageResult]:
     endpoint = _candidate_socket(instance)
-    deadline = time.monotonic() + RELOAD_SECONDS
-    while not _is_listening(endpoint):
-        if time.monotonic() > deadline:
-            raise AgentError(f"timed out waiting for nginx to listen for {instance.name}")
-        time.sleep(POLL_SECONDS)
+    if not wait_until(lambda: _is_listening(endpoint), RELOAD_SECONDS, POLL_SECONDS):
+        raise AgentError(f"timed out waiting for nginx to listen for {instance.name}")
     return _request_pages(instance, endpoint, redirects)
 
 
@@ -247,34 +245,23 @@ def is_configured(instance: Instance, config: NodeConfig) -> bool:
 
 
 def _wait_for_switch(instance: Instance, config: NodeConfig) -> None:
-    deadline = time.monotonic() + RELOAD_SECONDS
-    while True:
+    for _ in attempts(RELOAD_SECONDS, POLL_SECONDS):
         with contextlib.suppress(NoAnswer):
             response = http_get("127.0.0.1", config.terms[NGINX_PORT], INSTANCE_PATH, Deadline(5.0))
             if response.status == 200 and response.body.decode().strip() == instance.name:
                 return
-        if time.monotonic() > deadline:
-            raise AgentError(f"nginx did not switch to {instance.name} within {RELOAD_SECONDS:.0f} s")
-        time.sleep(POLL_SECONDS)
+    raise AgentError(f"nginx did not switch to {instance.name} within {RELOAD_SECONDS:.0f} s")
 
 
-def _worker_pids() -> set[int]:
-    master_pid = run_command(["systemctl", "show", "--property=MainPID", "--value", NGINX], 30.0).stdout.strip()
-    return _children(master_pid)
+def _worker_pids() -> list[str]:
+    master = run_command(["systemctl", "show", "--property=MainPID", "--value", NGINX], 30.0).stdout.strip()
+    return Path(f"/proc/{master}/task/{master}/children").read_text(encoding="utf-8").split()
 
 
-def _children(master: str) -> set[int]:
-    pids = Path(f"/proc/{master}/task/{master}/children").read_text(encoding="utf-8").split()
-    return {int(pid) for pid in pids}
-
-
-def _wait_for_exit(workers: Iterable[int]) -> None:
+def _wait_for_exit(workers: list[str]) -> None:
     """Wait for old nginx workers to exit. Until then, the old instance can still receive requests."""
-    deadline = time.monotonic() + DRAIN_SECONDS
-    while any(Path(f"/proc/{worker}").exists() for worker in workers):
-        if time.monotonic() > deadline:
-            raise AgentError(f"old nginx workers are still handling requests after {DRAIN_SECONDS:.0f} s")
-        time.sleep(POLL_SECONDS)
+    if not wait_until(lambda: not any(Path("/proc", pid).exists() for pid in workers), DRAIN_SECONDS, POLL_SECONDS):
+        raise AgentError(f"old nginx workers are still handling requests after {DRAIN_SECONDS:.0f} s")
 
 
 def _write_config(path: Path, text: str) -> None:

@@ -12,6 +12,7 @@ from trivet.node.services.application.instance import (
     UNITS,
     Instance,
     is_active,
+    list_units,
     mount_settings,
     php_cli_settings,
     unit_lines,
@@ -28,7 +29,6 @@ def unit_of(instance: Instance, worker: str) -> str:
 
 
 def start(instance: Instance) -> list[str]:
-    """Start the workers that are not running and return their names."""
     started = [worker for worker in instance.workers if not is_active(unit_of(instance, worker))]
     for worker in started:
         _write(instance, worker)
@@ -40,9 +40,7 @@ def start(instance: Instance) -> list[str]:
 
 def stop(instance: Instance) -> list[str]:
     """Stop every worker (SIGTERM, then SIGKILL after a timeout) and remove its files. Return the stopped units."""
-    pattern = f"{WORKER}{instance.name}.*"
-    argv = ["systemctl", "list-units", "--plain", "--no-legend", "--all", pattern]
-    units = [line.split()[0] for line in run_command(argv, 30.0).stdout.splitlines() if line.strip()]
+    units = list_units("--all", f"{WORKER}{instance.name}.*")
     if units:
         run_command(["systemctl", "stop", *units], STOP_SECONDS)
     for worker in instance.workers:

@@ -6,14 +6,17 @@ from __future__ import annotations
 import argparse
 import time
 from collections.abc import Mapping
+from functools import partial
 from typing import Any
 
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import hooks
+from trivet.node.services.application.arguments import add_command
 from trivet.node.services.application.cron import units
-from trivet.node.services.application.cron.scheduler import Scheduler, active_instance
+from trivet.node.services.application.cron.scheduler import Scheduler
 from trivet.node.services.application.cron.state import CHANGE_PAUSE, OPERATOR_PAUSE, CronState, due_minutes
+from trivet.node.services.application.instance import active_instance
 from trivet.node.services.application.releases import Store
 from trivet.node.services.application.schedule import Cron
 
@@ -22,17 +25,14 @@ LOOKAHEAD_MINUTES = 7 * 24 * 60
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
     commands = subparsers.add_parser("cron", help="manage application crons").add_subparsers(required=True)
-    commands.add_parser("serve", help="run the cron scheduler").set_defaults(run=run_serve)
-    commands.add_parser("list", help="list the crons and the node that runs them").set_defaults(run=run_list)
-    run = commands.add_parser("run", help="run a cron now and stream its output to standard error")
-    run.add_argument("name")
-    run.set_defaults(run=run_one)
-    pause = commands.add_parser("pause", help="pause cron scheduling on all nodes")
+    add = partial(add_command, commands)
+    add("serve", run_serve, "run the cron scheduler")
+    add("list", run_list, "list the crons and the node that runs them")
+    add("run", run_one, "run a cron now and stream its output to standard error", "name")
+    pause = add("pause", run_pause, "pause cron scheduling on all nodes")
     pause.add_argument("--owner", required=True)
     pause.add_argument("--expires", required=True, type=float, metavar="SECONDS")
-    pause.set_defaults(run=run_pause)
-    resume = commands.add_parser("resume", help="resume cron scheduling")
-    resume.set_defaults(run=run_resume)
+    resume = add("resume", run_resume, "resume cron scheduling")
     for parser in (pause, resume):
         parser.add_argument(
             "--operator",
@@ -42,7 +42,7 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
             default=CHANGE_PAUSE,
             help="use the operator's pause, which a deploy does not clear",
         )
-    commands.add_parser("stop", help="stop the crons running on this node").set_defaults(run=run_stop)
+    add("stop", run_stop, "stop the crons running on this node")
 
 
 def run_serve(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
@@ -54,13 +54,16 @@ def run_serve(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
 
 def run_list(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """List the crons. ``due`` names those that are waiting or running."""
-    state = CronState(Store(NodeConfig.from_mapping(config)).directory)
+    state = CronState(Store.of(config).directory)
     crons = active.all_crons if (active := active_instance()) else ()
     now = int(time.time()) // 60
     done, is_paused = state.done(now), state.pauses.get(OPERATOR_PAUSE) is not None
     runs = {cron: state.last_run(cron.name) for cron in crons}
     return {
-        "crons": [_cron_entry(cron) for cron in crons],
+        "crons": [
+            {"name": cron.name, "command": cron.command, "next": next_due(cron, int(time.time()) // 60)}
+            for cron in crons
+        ],
         "due": [
             cron.name
             for cron, last in runs.items()
@@ -72,20 +75,13 @@ def run_list(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
     }
 
 
-def _cron_entry(cron: Cron) -> dict[str, Any]:
-    return {"name": cron.name, "command": cron.command, "next": next_due(cron, int(time.time()) // 60)}
-
-
 def next_due(cron: Cron, now: int) -> int | None:
     """Return a cron's next run time in epoch seconds, or None if it is beyond LOOKAHEAD_MINUTES.
 
     Args:
         now: minutes since the epoch.
     """
-    for minute in range(now + 1, now + LOOKAHEAD_MINUTES):
-        if cron.due(minute):
-            return minute * 60
-    return None
+    return next((minute * 60 for minute in range(now + 1, now + LOOKAHEAD_MINUTES) if cron.due(minute)), None)
 
 
 def run_one(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
@@ -115,6 +111,6 @@ def run_stop(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str,
 
 
 def _state(config: Mapping[str, Any]) -> CronState:
-    store = Store(NodeConfig.from_mapping(config))
+    store = Store.of(config)
     store.ready()
     return CronState(store.directory)

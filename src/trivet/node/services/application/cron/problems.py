@@ -15,8 +15,6 @@ FAILURE_THRESHOLD = 3
 
 
 class CronProblem(NamedTuple):
-    """A cron problem, reported as a status note and as an alert."""
-
     subject: str
     kind: str
     reason: str

@@ -9,14 +9,13 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
-import sys
 import time
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import cached_property
 
 from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.errors import AgentError
-from trivet.node.services.application import instance
 from trivet.node.services.application.cron import units
 from trivet.node.services.application.cron.state import (
     CLAIM_RETENTION_SECONDS,
@@ -28,7 +27,7 @@ from trivet.node.services.application.cron.state import (
     due_minutes,
 )
 from trivet.node.services.application.facts import CronStatus
-from trivet.node.services.application.instance import Instance
+from trivet.node.services.application.instance import Instance, active_instance
 from trivet.node.services.application.releases import Store
 from trivet.node.services.application.schedule import Cron
 
@@ -36,16 +35,10 @@ POLL_SECONDS = 1.0
 RETRY_SECONDS = 5.0
 
 
-def active_instance() -> Instance | None:
-    name = instance.current()
-    return instance.load(name) if name is not None else None
-
-
 class Scheduler:
     def __init__(self, node: str, state: CronState) -> None:
         self._node = node
         self._state = state
-        self._runs: dict[str, LastRun] | None = None
         self._started: dict[str, float] = {}
         self._next_cleanup = 0.0
 
@@ -127,11 +120,9 @@ class Scheduler:
         except AgentError as error:
             self._finish(cron.name, str(error))
 
-    @property
+    @cached_property
     def _own_runs(self) -> dict[str, LastRun]:
-        if self._runs is None:
-            self._runs = self._state.unfinished(self._node)
-        return self._runs
+        return self._state.unfinished(self._node)
 
     def watch(self) -> bool:
         """Record the state of this node's runs. Return whether any has finished."""
@@ -160,5 +151,4 @@ class Scheduler:
 
 
 def _log(text: str) -> None:
-    sys.stdout.write(f"{text}\n")
-    sys.stdout.flush()
+    print(text, flush=True)

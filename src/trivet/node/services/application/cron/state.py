@@ -71,7 +71,6 @@ class CronState:
         return now - 1
 
     def set_done(self, minute: int) -> None:
-        """Record that all crons due up to ``minute`` have started."""
         replace_file(self.directory / DONE, str(minute), PRIVATE)
 
     def last_run(self, name: str) -> LastRun:

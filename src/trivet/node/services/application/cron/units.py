@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from trivet.node.common.command import run_command
 from trivet.node.services.application import hooks
-from trivet.node.services.application.instance import Instance
+from trivet.node.services.application.instance import Instance, list_units
 from trivet.node.services.application.schedule import Cron
 
 UNIT = "trivet-cron-"
@@ -51,8 +51,7 @@ def exit_code(unit: str) -> int | None:
 
 def running() -> list[str]:
     """Return the cron units that still have a process."""
-    argv = ["systemctl", "list-units", "--plain", "--no-legend", "--state=active,activating,deactivating", f"{UNIT}*"]
-    return [line.split()[0] for line in run_command(argv, 30.0).stdout.splitlines() if line.strip()]
+    return list_units("--state=active,activating,deactivating", f"{UNIT}*")
 
 
 def stop_all() -> list[str]:

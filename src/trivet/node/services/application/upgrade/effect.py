@@ -31,10 +31,8 @@ def effect_of(table: str, before: str, after: str) -> Effect | None:
         return None
     if not old_parts or not new_parts:
         return Effect(f"table {table} {'is dropped' if old_parts else 'is created'}", only_adds=not old_parts)
-    removed, added = (
-        [part for part in old_parts if part not in new_parts],
-        [part for part in new_parts if part not in old_parts],
-    )
+    removed = [part for part in old_parts if part not in new_parts]
+    added = [part for part in new_parts if part not in old_parts]
     if removed or not added:
         return Effect(f"{table} changes or drops {_describe_parts(removed) or 'its column order'}", only_adds=False)
     if restrictive := [part for part in added if _can_reject_rows(part)]:

@@ -10,8 +10,8 @@ from dataclasses import asdict, dataclass
 from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.health.formats import ADDITIONS, LaterFormat, known_keys
-from trivet.node.services.application import hooks, schema, sql
-from trivet.node.services.application.instance import Instance
+from trivet.node.services.application import schema, sql
+from trivet.node.services.application.instance import Instance, platform_variable
 from trivet.node.services.application.shell import relationships
 from trivet.node.services.application.upgrade import pending, stamp
 from trivet.node.services.application.upgrade.pending import Pending, Statement
@@ -55,12 +55,12 @@ def build_forecast(reasons: Sequence[str], missing: Pending, changes: Sequence[R
 
 def predict(instance: Instance, active: Instance) -> Forecast:
     """Predict a release's database changes. Any uncertainty is a reason to run ``setup:upgrade``."""
-    discard_plan(instance)
+    (instance.directory / PLAN_FILE).unlink(missing_ok=True)
     reasons = []
     if relationships(instance).keys() != relationships(active).keys() or _queues(instance) != _queues(active):
         reasons.append("the application's services have changed")
     try:
-        live = sql.database_from_env_php(sql.read_env_php(instance), instance.user)
+        live = sql.database_of(instance)
         if not stamp.matches(instance, live):
             changed = [
                 f"the setup files of {name} have changed"
@@ -79,12 +79,7 @@ def predict(instance: Instance, active: Instance) -> Forecast:
 
 def _queues(instance: Instance) -> object:
     """Return the queue configuration, which selects the broker on which ``setup:upgrade`` creates the queues."""
-    return hooks.variables_of(instance).get("QUEUE_CONFIGURATION")
-
-
-def discard_plan(instance: Instance) -> None:
-    """Discard the planned statements, so that the instance's hook runs ``setup:upgrade``."""
-    (instance.directory / PLAN_FILE).unlink(missing_ok=True)
+    return platform_variable(instance, "VARIABLES").get("QUEUE_CONFIGURATION")
 
 
 def is_upgraded(instance: Instance) -> bool:

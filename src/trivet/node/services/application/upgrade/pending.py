@@ -5,8 +5,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from trivet.node.services.application import hooks, instance
-from trivet.node.services.application.instance import Instance
+from trivet.node.services.application import hooks
+from trivet.node.services.application.instance import Instance, built_file_settings
 from trivet.node.services.application.schema import CONFIGURATION
 
 TIMEOUT_SECONDS = 300.0
@@ -104,8 +104,6 @@ foreach ($objects->create(F\Mview\View\Collection::class)->getViewsByStateMode('
 
 @dataclass(frozen=True)
 class Statement:
-    """SQL that changes one table."""
-
     table: str
     text: str
 
@@ -127,9 +125,7 @@ class Pending:
 
 def query(target: Instance, *questions: str) -> Pending:
     """Run the :data:`SCHEMA` check, the :data:`TRIGGERS` check or both in a release, without changing the database."""
-    for path in BUILT_FILES:
-        instance.ensure_mount_point(target, path, hooks.account_of(target))
-    bind_mounts = (instance.built_file_setting(target, path) for path in BUILT_FILES)
+    bind_mounts = built_file_settings(target, BUILT_FILES)
     result = hooks.evaluate_php(target, "".join((BOOTSTRAP, *questions)), TIMEOUT_SECONDS, *bind_mounts)
     statements, triggers = (tuple(Statement(*item) for item in result[key]) for key in ("statements", "triggers"))
     return Pending(tuple(dict.fromkeys(result["reasons"])), statements, triggers)

@@ -7,13 +7,13 @@ import contextlib
 import math
 import shutil
 import subprocess
-import time
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from trivet.node.common.errors import AgentError
 from trivet.node.common.sql import identifier
+from trivet.node.common.wait import attempts
 from trivet.node.services.application import hooks
 from trivet.node.services.application.sql import Database, script
 from trivet.node.services.application.upgrade.effect import Effect, effect_of
@@ -123,7 +123,7 @@ def _reads_rows(statement: Statement) -> bool:
 
 def _estimate(change: Rehearsed, factor: float, copy: Database) -> Rehearsed:
     seconds = _time_statement(change.statement, copy)
-    return Rehearsed(change.statement, change.effect, seconds * factor if _reads_rows(change.statement) else seconds)
+    return replace(change, seconds=seconds * factor if _reads_rows(change.statement) else seconds)
 
 
 def _sample(table: str, rows: int, width: int, live: Database, copy: Database) -> float:
@@ -177,12 +177,9 @@ def _server(directory: Path, user: str) -> Iterator[Database]:
             shutil.chown(path, user)
         server = subprocess.Popen([*argv, f"--user={user}"], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         try:
-            deadline = time.monotonic() + START_SECONDS
-            while not _is_ready(copy):
-                if server.poll() is not None or time.monotonic() > deadline:
-                    log.seek(0)
-                    raise AgentError(f"the test database failed to start: {'; '.join(log.read().splitlines()[-3:])}")
-                time.sleep(POLL_SECONDS)
+            if not _wait_until_ready(server, copy):
+                log.seek(0)
+                raise AgentError(f"the test database failed to start: {'; '.join(log.read().splitlines()[-3:])}")
             yield copy
         finally:
             server.kill()
@@ -190,9 +187,11 @@ def _server(directory: Path, user: str) -> Iterator[Database]:
             shutil.rmtree(directory, ignore_errors=True)
 
 
-def _is_ready(copy: Database) -> bool:
-    try:
-        copy.ask("DO 0")
-    except AgentError:
-        return False
-    return True
+def _wait_until_ready(server: subprocess.Popen[bytes], copy: Database) -> bool:
+    for _ in attempts(START_SECONDS, POLL_SECONDS):
+        with contextlib.suppress(AgentError):
+            copy.ask("DO 0")
+            return True
+        if server.poll() is not None:
+            break
+    return False

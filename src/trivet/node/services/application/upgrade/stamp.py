@@ -31,7 +31,7 @@ def renew(instance: Instance) -> Iterator[None]:
     yield
     # Without a stamp, the next deploy runs setup:upgrade and reports why.
     with contextlib.suppress(AgentError):
-        database = sql.database_from_env_php(sql.read_env_php(instance), instance.user)
+        database = sql.database_of(instance)
         database.ask(
             f"INSERT INTO {database.table('flag')} (flag_code, flag_data) VALUES ('{FLAG_CODE}', "
             f"'{_stamp_value(instance)}')"
@@ -48,7 +48,7 @@ def _read(database: sql.Database) -> str:
 
 def _remove(instance: Instance) -> None:
     try:
-        database = sql.database_from_env_php(sql.read_env_php(instance), instance.user)
+        database = sql.database_of(instance)
         _read(database)
     except AgentError:
         # Magento is not installed yet, or env.php belongs to another environment until the hook has run.
