@@ -83,7 +83,7 @@ class Notes:
         self.notes = notes
 
     def read(self, name: str) -> Any:
-        return self.notes.get(name)
+        return self.notes.get(name, {})
 
     def write(self, name: str, content: Any) -> None:
         self.notes[name] = content
@@ -163,4 +163,4 @@ def test_state_is_updated_for_a_deleted_backup_but_not_an_unreadable_one(store: 
         store.forget([item.id for item in store.snapshots(backup="c")])
     make.reconcile_state(notes, stored.read_contents(store), NOW)
     assert notes.read(VERIFIED)["id"] == ("c" if away else "b")
-    assert notes.read(VERIFICATION_FAILED) is None
+    assert VERIFICATION_FAILED not in notes.notes

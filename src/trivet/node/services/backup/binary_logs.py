@@ -15,6 +15,7 @@ from trivet.node.common.errors import AgentError
 from trivet.node.health.config import MARIADB_DIRECTORY
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.backup.binlog_check import RECENT_LOGS, continues_from, has_sequence_reset
+from trivet.node.services.backup.catalogue import DAY
 from trivet.node.services.backup.database import cluster_uuid
 from trivet.node.services.backup.repository import Repository
 from trivet.node.services.backup.settings import Settings
@@ -26,7 +27,6 @@ PART = "log"
 UNTIL = "until"
 """Snapshot tag with the time, in epoch seconds, up to which the logs contain every change."""
 SHIP_SECONDS = 600.0
-DAY = 86400.0
 
 
 def current_gtid() -> str:
@@ -39,14 +39,14 @@ def current_gtid() -> str:
 
 def ship(node: str, repository: Repository, state: BackupState) -> dict[str, object]:
     """Upload the changes written since the last upload, and return the new upload state."""
-    previous = state.read(SHIPPED) or {}
+    previous = state.read(SHIPPED)
     started, gtid = time.time(), current_gtid()
     if not gtid:
         raise AgentError("MariaDB has no binary log yet: nothing has been written, or it needs `trivet node restart`")
     if gtid == previous.get("position"):
         # Nothing was written, so the last upload also covers the current time.
         return _save_state(state, {**previous, "at": started})
-    last = state.read(LAST) or {}
+    last = state.read(LAST)
     if last.get("position") and not _logs_continue_from(last["position"], last.get("ended", started)):
         # This happens after a full state transfer. Uploading these logs would replace usable ones.
         state.write(GAP, {"backup": last["id"], "node": node})
@@ -85,20 +85,18 @@ def _save_state(state: BackupState, content: dict[str, object]) -> dict[str, obj
     return content
 
 
-def list_logs(directory: Path = MARIADB_DIRECTORY) -> list[Path]:
+def list_logs() -> list[Path]:
     """Return this node's binary logs in order. The last one is still being written."""
-    index = directory / f"{BINARY_LOG.default}.index"
+    index = MARIADB_DIRECTORY / f"{BINARY_LOG.default}.index"
     try:
         names = index.read_text(encoding="utf-8").split()
     except OSError as error:
         raise AgentError(f"MariaDB has no binary logs: {error}") from error
-    return [directory / Path(name).name for name in names]
+    return [MARIADB_DIRECTORY / Path(name).name for name in names]
 
 
-def prune(settings: Settings, repository: Repository, now: float) -> int:
-    """Delete the log snapshots older than the point-in-time window and return their count."""
+def prune(settings: Settings, repository: Repository, now: float) -> None:
     obsolete = [
         item.id for item in repository.snapshots(part=PART) if now - item.time > settings.point_in_time_days * DAY
     ]
     repository.forget(obsolete)
-    return len(obsolete)

@@ -15,13 +15,14 @@ import re
 import subprocess
 import time
 from calendar import timegm
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import IO
 
 from trivet.node.common.errors import AgentError
+from trivet.node.services.backup.progress import Report
 
 READER = ("mariadb-binlog", "--no-defaults", "--verify-binlog-checksum")
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "TZ": "UTC"}
@@ -51,9 +52,7 @@ class _LogEnd:
     size: int = 0
 
 
-def replayable_logs(
-    logs: Sequence[Path], until: float, report: Callable[[str], None], position: str = ""
-) -> list[Path]:
+def replayable_logs(logs: Sequence[Path], until: float, report: Report, position: str = "") -> list[Path]:
     """Return the logs that can be replayed up to a given time. A damaged log is cut after its last complete change.
 
     Args:
@@ -91,7 +90,7 @@ def replayable_logs(
             return usable
         if until < float("inf") or after:
             raise AgentError(f"binary log {path.name} is damaged: {_restore_hint(end.moment)}")
-        report(f"the last binary log is incomplete: changes after {_format_time(end.moment)} are lost")
+        report(f"the last binary log is incomplete: changes after {format_time(end.moment)} are lost")
     return usable
 
 
@@ -115,8 +114,7 @@ def has_sequence_reset(logs: Sequence[Path], position: str, ended: float) -> boo
     if b"0" not in _sequence_numbers(position.encode()):
         return False
     for path in logs:
-        with _read(path) as text:
-            first = next(filter(None, map(_CHANGE.search, text.read(HEAD_BYTES).splitlines())), None)
+        first = next(filter(None, map(_CHANGE.search, _head(path).splitlines())), None)
         event = _EVENT.match(first.string) if first and (_domain(first[1]), first[2]) == (b"0", b"1") else None
         if event and _event_time(event) > ended:
             return True
@@ -138,8 +136,7 @@ def _has_gap_before(path: Path, previous: Path, position: str) -> bool:
 
     After a power failure, a server receives the changes it missed from the cluster, but not those its log lost.
     """
-    with _read(path) as text:
-        first = _CHANGE.search(text.read(HEAD_BYTES))
+    first = _CHANGE.search(_head(path))
     if first is None:
         return False
     domain, number = _domain(first[1]), int(first[2])
@@ -158,10 +155,10 @@ def _last_change_time(logs: Sequence[Path]) -> float:
 
 
 def _restore_hint(timestamp: float) -> str:
-    return f"use --to '{_format_time(timestamp)}' to restore everything up to that time"
+    return f"use --to '{format_time(timestamp)}' to restore everything up to that time"
 
 
-def _format_time(timestamp: float) -> str:
+def format_time(timestamp: float) -> str:
     return time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(timestamp))
 
 
@@ -178,6 +175,11 @@ def _read(path: Path) -> Iterator[IO[bytes]]:
         assert process.stdout is not None
         yield process.stdout
         process.kill()
+
+
+def _head(path: Path) -> bytes:
+    with _read(path) as text:
+        return text.read(HEAD_BYTES)
 
 
 def _find_end(path: Path) -> _LogEnd:
@@ -204,14 +206,12 @@ def _continues_after_restart(path: Path, end: _LogEnd) -> bool:
 
 def _read_header(path: Path) -> tuple[bool, dict[bytes, int]]:
     """Return whether a log begins at server startup, and the last sequence number before it, by domain."""
-    with _read(path) as text:
-        head = text.read(HEAD_BYTES)
+    head = _head(path)
     listed = _LIST.search(head)
     return b" at startup" in head, _sequence_numbers(listed[1]) if listed else {}
 
 
 def _sequence_numbers(positions: bytes) -> dict[bytes, int]:
-    """Return the highest sequence number of each GTID domain."""
     changes: dict[bytes, int] = {}
     for domain, number in _POSITION.findall(positions):
         changes[_domain(domain)] = max(int(number), changes.get(_domain(domain), 0))

@@ -9,21 +9,24 @@ import json
 import signal
 import sys
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Iterator
+from functools import partial
 from types import FrameType
 from typing import Any, NoReturn
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
+from trivet.node.common.listed_flags import Config
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
+from trivet.node.services.application.arguments import add_command
+from trivet.node.services.application.instance import list_units
 from trivet.node.services.backup import binary_logs, exchange, make, restore, stored
 from trivet.node.services.backup.catalogue import is_due, next_to_verify, parse_verification
 from trivet.node.services.backup.collect import collect
 from trivet.node.services.backup.database import FLAG, STREAM, flags, rejoin_flow_control
 from trivet.node.services.backup.eligibility import CHECK_SECONDS, WRITER, has_writer, ineligibility_reason
 from trivet.node.services.backup.repository import Repository
-from trivet.node.services.backup.restored import RestoredServer
 from trivet.node.services.backup.rules import backup_problems, running_backup
 from trivet.node.services.backup.settings import load
 from trivet.node.services.backup.shared_state import (
@@ -53,17 +56,10 @@ REBUILT_MESSAGE = (
     "up the current data with `trivet backup create`"
 )
 
-Config = Mapping[str, Any]
-
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
     commands = subparsers.add_parser("backup", help="manage backups").add_subparsers(required=True)
-
-    def add(name: str, run: Callable[[argparse.Namespace, Config], Any], text: str) -> argparse.ArgumentParser:
-        command = commands.add_parser(name, help=text)
-        command.set_defaults(run=run)
-        return command
-
+    add = partial(add_command, commands)
     create = add("create", run_create, "create a backup on this node; progress goes to standard error")
     create.add_argument("--keep", default="", metavar="NAME", help="retain it indefinitely under this name")
     create.add_argument("--owner", required=True)
@@ -78,15 +74,9 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
     add("prune", run_prune, "delete expired backups")
     add("forget", run_forget, "delete backups from the repository").add_argument("id", nargs="+")
     add("next", run_next, "show the next backup to verify")
-    proved = add("proved", run_record_verification, "record a verification result, read as JSON from standard input")
-    proved.add_argument("id")
-    dump = add("dump", run_dump, "write one part of a backup to standard output")
-    dump.add_argument("id")
+    add("proved", run_record_verification, "record a verification result, read as JSON from standard input", "id")
+    dump = add("dump", run_dump, "write one part of a backup to standard output", "id")
     dump.add_argument("part", choices=("database", "files"))
-    _add_restore(add)
-
-
-def _add_restore(add: Callable[..., argparse.ArgumentParser]) -> None:
     database = add("load", run_load, "load a database from a backup alongside the live one")
     prepare = add("prepare", run_prepare, "prepare a restored data directory alongside the live one")
     install = add("install", run_install, "form a new cluster from the prepared data")
@@ -100,10 +90,7 @@ def _add_restore(add: Callable[..., argparse.ArgumentParser]) -> None:
     database.add_argument("--into", required=True)
     files.add_argument("--path", default="")
     files.add_argument("--into", default="")
-    swap = add("exchange", run_exchange, "swap a restored database with the live one")
-    swap.add_argument("database")
-    swap.add_argument("restored")
-    swap.add_argument("kept")
+    add("exchange", run_exchange, "swap a restored database with the live one", "database", "restored", "kept")
     add("give-way", run_force_resync, "stop MariaDB and force a full state transfer at its next start")
 
 
@@ -118,15 +105,15 @@ def _raise_interrupted(_number: int, _frame: FrameType | None) -> NoReturn:
     raise AgentError("the backup was interrupted")
 
 
-def _run_exclusively(config: NodeConfig, work: Callable[[], dict[str, Any]]) -> dict[str, Any]:
-    """Run ``work`` under the cluster-wide backup lock. Signals become errors, so that cleanup runs."""
+@contextlib.contextmanager
+def _exclusively(state: BackupState) -> Iterator[None]:
+    """Hold the cluster-wide backup lock. Signals become errors, so that cleanup runs."""
     for signal_number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
         signal.signal(signal_number, _raise_interrupted)
-    state = BackupState(config)
     with state.try_lock(BACKUP) as acquired:
         if not acquired:
             raise AgentError(f"a backup is already running on {state.lock_holder(BACKUP)}")
-        return work()
+        yield
 
 
 def run_store(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
@@ -142,57 +129,46 @@ def run_create(args: argparse.Namespace, config: Config) -> dict[str, Any]:
     node, settings = NodeConfig.from_mapping(config), load()
     if not args.anywhere and (reason := ineligibility_reason(node)):
         raise AgentError(f"{node.name} {reason}")
-    return _run_exclusively(
-        node, lambda: make.create_backup(node, settings, args.keep, args.owner, print_progress).to_dict()
-    )
+    with _exclusively(BackupState(node)):
+        return make.create_backup(node, settings, args.keep, args.owner, print_progress).to_dict()
 
 
 def run_due(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
     node, settings = NodeConfig.from_mapping(config), load()
-    last, now = (BackupState(node).read(LAST) or {}).get("began"), time.time()
-    hours = min(settings.hours, GAP_HOURS) if BackupState(node).has_log_gap() else settings.hours
-    if not is_due(last, hours, now) or BackupState(node).is_retry_delayed():
+    state = BackupState(node)
+    last, now = state.read(LAST).get("began"), time.time()
+    hours = min(settings.hours, GAP_HOURS) if state.has_log_gap() else settings.hours
+    if not is_due(last, hours, now) or state.is_retry_delayed():
         return {"made": None}
     reason = ineligibility_reason(node)
     is_overdue = last is not None and is_due(last, settings.hours + WRITER_FALLBACK_HOURS, now)
     if reason and not (is_overdue and reason == WRITER):
         return {"made": None, "why": reason}
-
     if last is None and stored.read_contents(Repository(settings)).any:
-        _record_rebuilt_environment(node)
+        # A rebuilt environment's empty backup would be the newest, so an operator restoring in a hurry would get it.
+        state.failed(REBUILT_MESSAGE)
         return {"made": None, "why": REBUILT_MESSAGE}
-
-    def work() -> dict[str, Any]:
+    with _exclusively(state):
         # Another node may have finished a backup in the meantime.
-        if (BackupState(node).read(LAST) or {}).get("began") != last:
+        if state.read(LAST).get("began") != last:
             return {"made": None}
         backup = make.create_backup(node, settings, "", f"backup@{node.name}", print_progress)
         try:
-            make.prune(settings, Repository(settings), time.time(), BackupState(node))
+            make.prune(settings, Repository(settings), time.time(), state)
         except AgentError as error:
             # The backup itself succeeded, and the next one prunes again.
             print_progress(f"could not delete expired backups: {error}")
         return {"made": backup.id}
-
-    return _run_exclusively(node, work)
-
-
-def _record_rebuilt_environment(node: NodeConfig) -> None:
-    """Record that a rebuilt environment is not backed up while the repository has its earlier backups.
-
-    The new, empty backup would be the newest, so an operator restoring in a hurry would get it.
-    """
-    BackupState(node).failed(REBUILT_MESSAGE)
 
 
 def run_log(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
     node, settings = NodeConfig.from_mapping(config), load()
     Repository(settings).remove_stale_prune_lock()
     state = BackupState(node)
-    if not (state.read(LAST) or {}).get("id"):
+    if not state.read(LAST).get("id"):
         return {"why": "there is no backup yet to replay binary logs on"}
     reason = ineligibility_reason(node, during_changes=True)
-    shipped = (state.read(SHIPPED) or {}).get("at", 0.0)
+    shipped = state.read(SHIPPED).get("at", 0.0)
     # If the other nodes are down, drained or missing logs, only the writer's node can upload.
     if reason and not (reason == WRITER and (time.time() - shipped > WRITER_UPLOAD_SECONDS or state.has_log_gap())):
         return {"why": reason}
@@ -220,8 +196,8 @@ def run_list(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
 def run_next(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
     """Return the newest backup if it needs verification. The shared state is checked first, because it is faster."""
     state = BackupState(NodeConfig.from_mapping(config))
-    verified_ids = {(state.read(name) or {}).get("id") for name in (VERIFIED, VERIFICATION_FAILED)}
-    if (state.read(LAST) or {}).get("id") in verified_ids | {None}:
+    verified_ids = {state.read(name).get("id") for name in (VERIFIED, VERIFICATION_FAILED)}
+    if state.read(LAST).get("id") in verified_ids | {None}:
         return {"backup": None}
     backup = next_to_verify(stored.read_contents(Repository(load())).backups)
     return {"backup": backup.to_dict() if backup else None}
@@ -253,9 +229,7 @@ def run_stop(args: argparse.Namespace, config: Config) -> dict[str, Any]:
     node = NodeConfig.from_mapping(config)
     stopped = _is_running_here(node)
     # systemd refuses to stop a unit that is not loaded, and a transient unit is unloaded when it exits.
-    argv = ["systemctl", "list-units", "--plain", "--no-legend", "--state=active,activating,deactivating", *UNITS]
-    units = [line.split()[0] for line in run_command(argv, 30.0).stdout.splitlines() if line.strip()]
-    if units:
+    if units := list_units("--state=active,activating,deactivating", *UNITS):
         run_command(["systemctl", "stop", *units], STOP_SECONDS)
     if flags().get(FLAG):
         # The backup was killed before it could rejoin flow control.
@@ -272,7 +246,7 @@ def run_stop(args: argparse.Namespace, config: Config) -> dict[str, Any]:
 def _is_running_here(node: NodeConfig) -> bool:
     """Return whether this node is running a backup. Uses the local flag if the shared volume is unavailable."""
     try:
-        return (BackupState(node).read(RUNNING) or {}).get("node") == node.name
+        return BackupState(node).read(RUNNING).get("node") == node.name
     except AgentError:
         return flags().get(FLAG) is not None
 
@@ -320,14 +294,7 @@ def run_exchange(args: argparse.Namespace, _config: Config) -> dict[str, Any]:
 def run_prepare(args: argparse.Namespace, config: Config) -> dict[str, Any]:
     repository = Repository(load())
     backup = restore.select_backup(repository, args.id, args.to)
-    restore.prepare(
-        RestoredServer(restore.RESTORE_DIRECTORY),
-        NodeConfig.from_mapping(config),
-        repository,
-        backup,
-        args.to,
-        print_progress,
-    )
+    restore.prepare(NodeConfig.from_mapping(config), repository, backup, args.to, print_progress)
     return {"backup": backup.id}
 
 

@@ -10,19 +10,18 @@ import contextlib
 import re
 import signal
 import subprocess
-import threading
 from collections import deque
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager
 from functools import partial
 from pathlib import Path
-from typing import IO
 
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.health.config import MARIADB_SOCKET, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.backup.catalogue import Database
+from trivet.node.services.backup.progress import Report, repeating
 from trivet.node.services.backup.repository import Repository
 from trivet.node.services.backup.rows import RowCounter
 from trivet.node.services.backup.settings import Settings
@@ -46,8 +45,6 @@ UNREPLICATED = (
     " AND ENGINE NOT IN ('InnoDB', 'MEMORY') ORDER BY 1"
 )
 """MEMORY tables are excluded: their rows survive neither a backup nor a restart."""
-
-Report = Callable[[str], None]
 
 
 def flags() -> FlagFiles:
@@ -135,15 +132,14 @@ def copy_database(
             subprocess.Popen(
                 _backup_command(settings, work_directory), stdout=subprocess.PIPE, stderr=subprocess.PIPE
             ) as backup,
-            repository.start_upload(
-                ["--stdin", "--stdin-filename", STREAM], tags, stdin=_stream(backup.stdout)
-            ) as upload,
+            repository.start_upload(["--stdin", "--stdin-filename", STREAM], tags, stdin=backup.stdout) as upload,
         ):
+            assert backup.stdout is not None and backup.stderr is not None
             # Leave restic as the pipe's only reader, so that the copy stops if restic dies.
-            _stream(backup.stdout).close()
+            backup.stdout.close()
             monitor = _CopyMonitor(rows, partial(_paused, backup))
-            with _report_progress(backup.pid, report), _kill_on_error(backup):
-                for line in _stream(backup.stderr):
+            with repeating(partial(_report_progress, backup.pid, report), PROGRESS_SECONDS), _kill_on_error(backup):
+                for line in backup.stderr:
                     monitor.feed(line.decode(errors="replace"))
             if backup.wait() != 0:
                 upload.process.terminate()
@@ -182,11 +178,6 @@ def _backup_command(settings: Settings, work_directory: Path) -> list[str]:
     ]
 
 
-def _stream(stream: IO[bytes] | None) -> IO[bytes]:
-    assert stream is not None
-    return stream
-
-
 @contextlib.contextmanager
 def _kill_on_error(process: subprocess.Popen[bytes]) -> Iterator[None]:
     try:
@@ -197,24 +188,8 @@ def _kill_on_error(process: subprocess.Popen[bytes]) -> Iterator[None]:
         raise
 
 
-@contextlib.contextmanager
-def _report_progress(pid: int, report: Report) -> Iterator[None]:
-    finished = threading.Event()
-
-    def watch() -> None:
-        while not finished.wait(PROGRESS_SECONDS):
-            with contextlib.suppress(OSError):
-                report(f"database: {bytes_written(pid) // MIB} MiB copied")
-
-    watcher = threading.Thread(target=watch, daemon=True)
-    watcher.start()
-    try:
-        yield
-    finally:
-        finished.set()
-        watcher.join()
-
-
-def bytes_written(pid: int) -> int:
-    lines = Path(f"/proc/{pid}/io").read_text(encoding="ascii").splitlines()
-    return int(dict(line.split(": ") for line in lines)["wchar"])
+def _report_progress(pid: int, report: Report) -> None:
+    with contextlib.suppress(OSError):
+        lines = Path(f"/proc/{pid}/io").read_text(encoding="ascii").splitlines()
+        written = int(dict(line.split(": ") for line in lines)["wchar"])
+        report(f"database: {written // MIB} MiB copied")

@@ -31,14 +31,14 @@ MAX_EXTRACTED_BYTES = 256 * 2**20
 """Maximum total size of the small files written to disk."""
 
 
-def verify_database(backup: Backup, stream: IO[bytes], directory: Path = RESTORE_DIRECTORY) -> dict[str, Any]:
+def verify_database(backup: Backup, stream: IO[bytes]) -> dict[str, Any]:
     """Restore a database from a stream and check its tables.
 
     Returns:
         ``seconds`` until the server responded, and a list of ``problems``.
     """
     started = time.monotonic()
-    server = RestoredServer(directory)
+    server = RestoredServer(RESTORE_DIRECTORY)
     try:
         server.fill(stream)
         server.prepare()
@@ -122,7 +122,7 @@ def _page_file_filter(backup: Backup) -> Callable[[Path, int], bool]:
         nonlocal remaining
         small = size <= SMALL_BYTES and size <= remaining
         remaining -= size if small else 0
-        return small or page.is_required(path, Path(backup.files.root), backup)
+        return small or path in page.release_files(backup)
 
     return kept
 

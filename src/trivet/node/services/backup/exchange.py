@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 import re
 import subprocess
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any, Protocol
@@ -21,6 +21,7 @@ from trivet.node.common.row_counts import count_differences, row_counts
 from trivet.node.common.sql import identifier, literal
 from trivet.node.health.config import MARIADB_SOCKET
 from trivet.node.health.external import describe_exit
+from trivet.node.services.backup.progress import Report
 from trivet.node.services.backup.rows import LARGEST_PACKET_BYTES, client, lines
 from trivet.node.services.database.tables import MOVABLE_TABLES
 from trivet.node.specs.backup import DIRECTORY
@@ -57,7 +58,6 @@ OBJECT_LIST_PREFIX = "-- has: "
 """Prefix of the line in a definitions file that lists its objects as JSON."""
 
 Query = Callable[[str], str]
-Report = Callable[[str], None]
 
 
 class Server(Protocol):
@@ -129,7 +129,7 @@ def _engines(ask: Query, database: str) -> dict[str, str]:
 def _count_rows(ask: Query, database: str, table: str, engine: str) -> int:
     if not engine or engine in ROWLESS_ENGINES:
         return 0
-    return int(ask(f"SELECT COUNT(*) FROM {identifier(database)}.{identifier(table)}"))
+    return int(ask(f"SELECT COUNT(*) FROM {_qualified(database, table)}"))
 
 
 def _convert_to_innodb(database: str, engines: dict[str, str], report: Report) -> dict[str, str]:
@@ -141,7 +141,7 @@ def _convert_to_innodb(database: str, engines: dict[str, str], report: Report) -
     if query_live("SELECT @@wsrep_on").strip() != "1":
         return changed
     for name, engine in engines.items():
-        if engine == REPLICATED_ENGINE or not engine:
+        if engine == REPLICATED_ENGINE:
             continue
         try:
             _change_engine(database, name, REPLICATED_ENGINE)
@@ -154,25 +154,16 @@ def _convert_to_innodb(database: str, engines: dict[str, str], report: Report) -
 
 def _change_engine(database: str, table: str, engine: str) -> None:
     # In strict mode, InnoDB rejects the table options of other engines.
-    name = f"{identifier(database)}.{identifier(table)}"
-    query_live(f"SET SESSION innodb_strict_mode = OFF; ALTER TABLE {name} ENGINE = {engine}")
+    query_live(f"SET SESSION innodb_strict_mode = OFF; ALTER TABLE {_qualified(database, table)} ENGINE = {engine}")
 
 
 def load_dump(dump: Sequence[str], into: str, *, force: bool = False) -> None:
-    """Pipe a command's SQL output into a database of the live cluster.
-
-    Args:
-        force: Ignore statements that fail.
-    """
+    """Pipe a command's SQL output into a database of the live cluster. With ``force``, ignore statements that fail."""
     loader = [*client(str(MARIADB_SOCKET)), *(["--force"] if force else [])]
     with (
         _large_packet_option() as option,
         subprocess.Popen(dump, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as reader,
-        subprocess.Popen(
-            [*loader, option, into],
-            stdin=reader.stdout,
-            stderr=subprocess.PIPE,
-        ) as writer,
+        subprocess.Popen([*loader, option, into], stdin=reader.stdout, stderr=subprocess.PIPE) as writer,
     ):
         assert reader.stdout is not None
         reader.stdout.close()
@@ -262,20 +253,12 @@ def exchange(database: str, restored: str, kept: str) -> dict[str, Any]:
     kept = _unused_database_name(kept)
     query_live(f"CREATE DATABASE IF NOT EXISTS {identifier(kept)}")
     _save_definitions(query_live, str(MARIADB_SOCKET), database, definitions_path(kept))
-    moves = [
-        *(
-            f"{identifier(database)}.{identifier(table)} TO {identifier(kept)}.{identifier(table)}"
-            for table in live_tables
-        ),
-        *(
-            f"{identifier(restored)}.{identifier(table)} TO {identifier(database)}.{identifier(table)}"
-            for table in restored_tables
-        ),
-    ]
+    moves = [f"{_qualified(database, table)} TO {_qualified(kept, table)}" for table in live_tables]
+    moves += [f"{_qualified(restored, table)} TO {_qualified(database, table)}" for table in restored_tables]
     try:
         query = f"SELECT TRIGGER_NAME FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = {literal(database)}"
         for trigger in lines(query_live(query)):
-            query_live(f"DROP TRIGGER {identifier(database)}.{identifier(trigger)}")
+            query_live(f"DROP TRIGGER {_qualified(database, trigger)}")
         query_live(f"SET SESSION lock_wait_timeout = {LOCK_SECONDS}; RENAME TABLE {', '.join(moves)}")
     except AgentError:
         # The rename may have succeeded even though the response was lost.
@@ -292,8 +275,12 @@ def exchange(database: str, restored: str, kept: str) -> dict[str, Any]:
 
 def _unused_database_name(name: str) -> str:
     """Return a database name that has no tables. An earlier restore of the same backup may have used ``name``."""
-    names: Iterable[str] = (name, *(f"{name}_{number}" for number in range(2, 100)))
+    names = (name, *(f"{name}_{number}" for number in range(2, 100)))
     return next(item for item in names if not _tables(item))
+
+
+def _qualified(database: str, name: str) -> str:
+    return f"{identifier(database)}.{identifier(name)}"
 
 
 def _tables(database: str) -> list[str]:

@@ -6,7 +6,6 @@ from __future__ import annotations
 import contextlib
 import json
 import time
-from collections.abc import Callable
 from dataclasses import asdict
 
 from trivet.node.common.errors import AgentError
@@ -16,6 +15,7 @@ from trivet.node.services.backup import binary_logs
 from trivet.node.services.backup.catalogue import Backup, Verification, expired_backups, last_verified, parse_manifest
 from trivet.node.services.backup.database import copy_database, unreplicated_tables
 from trivet.node.services.backup.files import copy_files
+from trivet.node.services.backup.progress import Report
 from trivet.node.services.backup.repository import Repository
 from trivet.node.services.backup.restic_errors import UnreadableFile
 from trivet.node.services.backup.settings import Settings
@@ -34,8 +34,6 @@ from trivet.node.specs.web import PHP_VERSION
 MAX_LISTED = 5
 """Maximum number of unreadable files or unreplicated tables to record."""
 
-Report = Callable[[str], None]
-
 
 def create_backup(config: NodeConfig, settings: Settings, keep: str, owner: str, report: Report) -> Backup:
     """Create a backup and record the result. After a failure, data already uploaded is not sent again.
@@ -52,11 +50,19 @@ def create_backup(config: NodeConfig, settings: Settings, keep: str, owner: str,
     except BaseException as error:
         state.failed(str(error) or type(error).__name__)
         raise
-    first = (state.read(LAST) or {}).get("first") or backup.began
-    record = {"id": backup.id, "began": backup.began, "ended": backup.ended, "node": backup.node, "first": first}
-    record |= {"unreplicated": tables[:MAX_LISTED]}
-    unread_files = [f"{item.path}: {item.reason}" for item in unread[:MAX_LISTED]]
-    state.write(LAST, {**record, "position": backup.database.position, "unread": len(unread), "lacks": unread_files})
+    first = state.read(LAST).get("first") or backup.began
+    record = {
+        "id": backup.id,
+        "began": backup.began,
+        "ended": backup.ended,
+        "node": backup.node,
+        "first": first,
+        "unreplicated": tables[:MAX_LISTED],
+        "position": backup.database.position,
+        "unread": len(unread),
+        "lacks": [f"{item.path}: {item.reason}" for item in unread[:MAX_LISTED]],
+    }
+    state.write(LAST, record)
     state.remove(FAILED)
     return backup
 
@@ -99,7 +105,6 @@ def _runtime(config: NodeConfig, name: str | None) -> tuple[str, tuple[str, ...]
 
 
 def record_verification(config: NodeConfig, repository: Repository, name: str, verification: Verification) -> None:
-    """Save a verification result in the repository and in the shared state."""
     backup = find_backup(repository, name)
     repository.save(
         f"{VERIFICATION}.json", json.dumps(asdict(verification)), {"backup": backup.id, "part": VERIFICATION}
@@ -122,7 +127,7 @@ def _record_verified(state: BackupState, backup: Backup, verification: Verificat
 
 def reconcile_state(state: BackupState, contents: RepositoryContents, now: float) -> None:
     """Update the shared state if the verified backup that it names is no longer in the repository."""
-    name = (state.read(VERIFIED) or {}).get("id")
+    name = state.read(VERIFIED).get("id")
     is_gone = name in contents.lost or (name not in contents.damaged and not contents.unread)
     if name is None or not is_gone or any(item.id == name for item in contents.backups):
         return

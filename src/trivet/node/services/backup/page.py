@@ -6,12 +6,9 @@ This runs in an ephemeral container without network access, after the database a
 
 from __future__ import annotations
 
-import base64
 import contextlib
-import json
 import os
 import subprocess
-import time
 import urllib.error
 import urllib.request
 from collections.abc import Iterator, Mapping
@@ -20,25 +17,26 @@ from typing import Any
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.services.application.instance import Instance
+from trivet.node.common.wait import attempts
+from trivet.node.services.application.instance import Instance, platform_variable, read_description
 from trivet.node.services.backup.catalogue import Backup
 from trivet.node.services.backup.restored import RestoredServer
-from trivet.node.specs.application import HOME, STORE
+from trivet.node.specs.application import STORE
 
-VARIABLE_PREFIX = "MAGENTO_CLOUD_"
+DOCUMENT_ROOT = "MAGENTO_CLOUD_DOCUMENT_ROOT"
 PORT = 8899
 PAGE_SECONDS = 60.0
 START_SECONDS = 30.0
 MAX_BODY_BYTES = 200
 
 
-def is_required(path: Path, root: Path, backup: Backup) -> bool:
-    """Return whether a file is the backup's release archive or instance description."""
+def release_files(backup: Backup) -> tuple[Path, ...]:
+    """Return the paths of the backup's instance description and release archive; empty if it has no instance."""
     if not backup.instance:
-        return False
+        return ()
     release = backup.instance.rpartition("-")[0]
-    directory = root / STORE
-    return path in (directory / "releases" / f"{release}.tar.zst", directory / "instances" / f"{backup.instance}.json")
+    directory = Path(backup.files.root) / STORE
+    return directory / "instances" / f"{backup.instance}.json", directory / "releases" / f"{release}.tar.zst"
 
 
 def verify_page(backup: Backup, server: RestoredServer) -> dict[str, Any]:
@@ -50,17 +48,17 @@ def verify_page(backup: Backup, server: RestoredServer) -> dict[str, Any]:
     Returns:
         The ``page`` path, which is empty if the backup has no usable release, and a list of ``problems``.
     """
-    root = Path(backup.files.root)
-    description = root / STORE / "instances" / f"{backup.instance}.json"
-    archive = root / STORE / "releases" / f"{(backup.instance or '').rpartition('-')[0]}.tar.zst"
-    if not (description.is_file() and archive.is_file()):
+    files = release_files(backup)
+    if not (files and all(map(Path.is_file, files))):
         return {"page": "", "problems": []}
-    instance = Instance.from_dict(json.loads(description.read_text(encoding="utf-8")))
-    if not instance.environment.get(f"{VARIABLE_PREFIX}DOCUMENT_ROOT"):
+    description, archive = files
+    instance = read_description(description)
+    if not instance.environment.get(DOCUMENT_ROOT):
         return {"page": "", "problems": []}
     try:
         _unpack(instance, archive)
-        with server.running(_ports(instance, "mysql")), _redis_servers(instance):
+        ports = sorted({int(item["port"]) for item in _relationships(instance, "mysql")})
+        with server.running(ports), _redis_servers(instance):
             problem = _request_page(instance)
     except AgentError as error:
         problem = str(error)
@@ -70,7 +68,7 @@ def verify_page(backup: Backup, server: RestoredServer) -> dict[str, Any]:
 def _unpack(instance: Instance, archive: Path) -> None:
     run_command(["tar", "--extract", "--zstd", "--file", str(archive), "--directory", "/", "--no-same-owner"], 900.0)
     for mount in instance.mounts:
-        source, target = Path(mount.source), Path(HOME) / Path(mount.target).relative_to(HOME)
+        source, target = Path(mount.source), Path(mount.target)
         source.mkdir(parents=True, exist_ok=True)
         target.parent.mkdir(parents=True, exist_ok=True)
         run_command(["rm", "-rf", str(target)], 60.0)
@@ -78,12 +76,8 @@ def _unpack(instance: Instance, archive: Path) -> None:
 
 
 def _relationships(instance: Instance, scheme: str) -> list[Mapping[str, Any]]:
-    text = base64.b64decode(instance.environment.get(f"{VARIABLE_PREFIX}RELATIONSHIPS", "e30="))
-    return [item for items in json.loads(text).values() for item in items if item["scheme"] == scheme]
-
-
-def _ports(instance: Instance, scheme: str) -> list[int]:
-    return sorted({int(item["port"]) for item in _relationships(instance, scheme)})
+    endpoints = platform_variable(instance, "RELATIONSHIPS").values()
+    return [item for items in endpoints for item in items if item["scheme"] == scheme]
 
 
 @contextlib.contextmanager
@@ -112,14 +106,13 @@ def _running(command: list[str], environment: Mapping[str, str] | None = None) -
 
 def _request_page(instance: Instance) -> str:
     """Request the health page. Return a description of the failure, or an empty string."""
-    directory = instance.environment[f"{VARIABLE_PREFIX}DOCUMENT_ROOT"]
+    directory = instance.environment[DOCUMENT_ROOT]
     command = ["php", "-d", "variables_order=EGPCS", "-S", f"127.0.0.1:{PORT}", "-t", directory]
     request = urllib.request.Request(
         f"http://127.0.0.1:{PORT}{instance.health_page}", headers={"Host": instance.domain}
     )
     with _running(command, {**os.environ, **instance.environment}):
-        deadline = time.monotonic() + START_SECONDS
-        while True:
+        for _ in attempts(START_SECONDS, 0.2):
             try:
                 with urllib.request.urlopen(request, timeout=PAGE_SECONDS):
                     return ""
@@ -127,6 +120,5 @@ def _request_page(instance: Instance) -> str:
                 body = error.read(MAX_BODY_BYTES).decode(errors="replace").strip()
                 return f"{instance.health_page} returned {error.code}: {body}"
             except OSError as error:
-                if time.monotonic() > deadline:
-                    return f"{instance.health_page} did not respond: {error}"
-                time.sleep(0.2)
+                problem = f"{instance.health_page} did not respond: {error}"
+    return problem

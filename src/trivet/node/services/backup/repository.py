@@ -20,6 +20,7 @@ from dataclasses import dataclass, field, replace
 from typing import IO, Any, NoReturn
 
 from trivet.node.common.errors import AgentError
+from trivet.node.common.wait import attempts
 from trivet.node.services.backup.restic_errors import (
     UnreadableFile,
     cannot_create_lock,
@@ -123,7 +124,7 @@ class Repository:
         """
         # List the IDs first, so that a snapshot created in between is not mistaken for an unreadable one.
         names = set(self.run(["list", "snapshots"]).split())
-        snapshots = self._list_snapshots(["--host", self._settings.environment])
+        snapshots = self.snapshots()
         unknown = names - {item.id for item in snapshots}
         if unknown:
             # The repository may contain other environments.
@@ -135,10 +136,8 @@ class Repository:
         return sorted((_parse_snapshot(item) for item in entries or ()), key=lambda item: item.time)
 
     def save(self, name: str, content: str, tags: Mapping[str, str]) -> UploadResult:
-        """Save text as a one-file snapshot."""
         with tempfile.TemporaryFile() as stream:
             stream.write(content.encode())
-            stream.seek(0)
             return self.upload(["--stdin", "--stdin-filename", name], tags, stdin=stream)
 
     def upload(
@@ -154,7 +153,6 @@ class Repository:
 
         Args:
             arguments: Options and paths for ``restic backup``.
-            seconds: Timeout.
             allow_unreadable: Succeed even if some files cannot be read.
             stdin: A seekable file, which is read from the start.
         """
@@ -162,7 +160,7 @@ class Repository:
         def upload(argv: Sequence[str]) -> UploadResult:
             if stdin is not None:
                 stdin.seek(0)
-            with self.start_upload(argv, tags, stdin or subprocess.DEVNULL) as running:
+            with self.start_upload(argv, tags, stdin) as running:
                 return running.result(seconds, allow_unreadable=allow_unreadable)
 
         try:
@@ -179,14 +177,18 @@ class Repository:
 
     @contextlib.contextmanager
     def start_upload(
-        self, arguments: Sequence[str], tags: Mapping[str, str], stdin: IO[bytes] | int = subprocess.DEVNULL
+        self, arguments: Sequence[str], tags: Mapping[str, str], stdin: IO[bytes] | None
     ) -> Iterator[Upload]:
         """Start ``restic backup``. It is terminated if the context exits before it finishes."""
         tagged = [word for name, value in tags.items() for word in ("--tag", f"{name}={value}")]
         argv = ["backup", "--json", "--host", self._settings.environment, *tagged, *arguments]
         with tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors:
             process = subprocess.Popen(
-                self._command(argv), stdin=stdin, stdout=output, stderr=errors, env=self._environment()
+                self._command(argv),
+                stdin=stdin or subprocess.DEVNULL,
+                stdout=output,
+                stderr=errors,
+                env=self._environment(),
             )
             try:
                 yield Upload(process, output, errors)
@@ -216,8 +218,7 @@ class Repository:
 
     def _run_streaming(self, argv: Sequence[str], target: IO[bytes] | int | None) -> subprocess.CompletedProcess[str]:
         """Run restic with streamed output, retrying if another node takes the lock first. Nothing is written then."""
-        deadline = time.monotonic() + LOCK_WAIT_SECONDS
-        while True:
+        for _ in attempts(LOCK_WAIT_SECONDS, RETRY_SECONDS):
             self.wait_until_unlocked()
             result = subprocess.run(
                 self._command(["--no-cache", *argv]),
@@ -228,9 +229,9 @@ class Repository:
                 env=self._environment(),
                 check=False,
             )
-            if result.returncode == 0 or not describe_lock(result.stderr) or time.monotonic() >= deadline:
-                return result
-            time.sleep(RETRY_SECONDS)
+            if result.returncode == 0 or not describe_lock(result.stderr):
+                break
+        return result
 
     def forget(self, snapshots: Sequence[str], *, prune: bool = False) -> None:
         """Delete snapshots. With ``prune``, also remove the data that only they reference."""
@@ -259,7 +260,6 @@ class Repository:
         """Run a restic command and return its standard output.
 
         Args:
-            seconds: Timeout.
             lock_wait: Seconds to wait for another process's exclusive lock.
         """
         if "restore" in argv[:2]:
@@ -325,8 +325,6 @@ class Repository:
 
 
 class Upload:
-    """A running ``restic backup``."""
-
     def __init__(self, process: subprocess.Popen[bytes], output: IO[str], errors: IO[str]) -> None:
         self.process = process
         self._output = output
@@ -336,7 +334,6 @@ class Upload:
         """Wait for restic to finish. Files removed during the backup are not an error.
 
         Args:
-            seconds: Timeout.
             allow_unreadable: Succeed even if some files cannot be read.
         """
         try:
@@ -381,5 +378,5 @@ def _parse_snapshot(entry: Mapping[str, Any]) -> Snapshot:
     pairs = (tag.partition("=") for tag in entry.get("tags") or ())
     # Nanoseconds, which datetime does not read.
     local_time, zone = entry["time"][:19], entry["time"][19:].lstrip(".0123456789")
-    time = datetime.datetime.fromisoformat(local_time + zone.replace("Z", "+00:00")).timestamp()
+    time = datetime.datetime.fromisoformat(local_time + zone).timestamp()
     return Snapshot(entry["id"], time, {name: value for name, _, value in pairs})

@@ -8,19 +8,21 @@ import os
 import re
 import shutil
 import threading
-import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
+from trivet.node.health.cluster import format_utc
 from trivet.node.health.config import MARIADB_DIRECTORY, NodeConfig
 from trivet.node.services.backup import binary_logs
 from trivet.node.services.backup.binlog_check import has_sequence_reset, replayable_logs
-from trivet.node.services.backup.catalogue import LATEST, Backup, newest_before
+from trivet.node.services.backup.catalogue import DAY, LATEST, Backup, newest_before
 from trivet.node.services.backup.database import STREAM
+from trivet.node.services.backup.exchange import LOAD_SECONDS
 from trivet.node.services.backup.files import CLOCK_SKEW_SECONDS
+from trivet.node.services.backup.progress import Report
 from trivet.node.services.backup.repository import Repository, Snapshot
 from trivet.node.services.backup.restored import ACCOUNT, GALERA_FILES, RestoredServer
 from trivet.node.services.backup.shared_state import FAILED, LAST, NO_BACKUP, SHIPPED, BackupState
@@ -35,8 +37,6 @@ RESTORE_DIRECTORY = DIRECTORY.default / "restored"
 LOGS_DIRECTORY = DIRECTORY.default / "logs"
 SPACE_FACTOR = 1.3
 """Disk space factor: a database needs more than its backup size while it is prepared."""
-LOAD_SECONDS = 12 * 3600.0
-Report = Callable[[str], None]
 
 
 def select_backup(repository: Repository, name: str, until: float | None) -> Backup:
@@ -52,9 +52,7 @@ def select_backup(repository: Repository, name: str, until: float | None) -> Bac
 
 
 def _format_time(seconds: float) -> str:
-    if seconds == LATEST:
-        return "the latest change"
-    return time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(seconds))
+    return "the latest change" if seconds == LATEST else format_utc(seconds)
 
 
 @contextmanager
@@ -68,22 +66,16 @@ def restored_server(
     """
     server = RestoredServer(RESTORE_DIRECTORY)
     try:
-        prepare(server, config, repository, backup, until, report)
+        prepare(config, repository, backup, until, report)
         with server.running():
             yield server
     finally:
         server.remove()
 
 
-def prepare(
-    server: RestoredServer,
-    config: NodeConfig,
-    repository: Repository,
-    backup: Backup,
-    until: float | None,
-    report: Report,
-) -> None:
-    """Restore a backup into a server's data directory, and replay the binary logs up to ``until``."""
+def prepare(config: NodeConfig, repository: Repository, backup: Backup, until: float | None, report: Report) -> None:
+    """Restore a backup into ``RESTORE_DIRECTORY``, and replay the binary logs up to ``until``."""
+    server = RestoredServer(RESTORE_DIRECTORY)
     try:
         # Check the logs first: it is quick, and avoids a long download before a damaged log is reported.
         logs = _download_logs(config, repository, backup, until, report)
@@ -124,7 +116,8 @@ def _download_database(server: RestoredServer, repository: Repository, backup: B
         raise errors[0]
 
 
-def check_disk_space(size: int, directory: Path = DIRECTORY.default) -> None:
+def check_disk_space(size: int) -> None:
+    directory = DIRECTORY.default
     directory.mkdir(parents=True, exist_ok=True, mode=0o711)
     free = shutil.disk_usage(directory).free
     if free < size * SPACE_FACTOR:
@@ -171,7 +164,7 @@ def _log_snapshots(config: NodeConfig, repository: Repository, backup: Backup, u
     if until == LATEST:
         return uploaded[-1:]
     matching = [item for item in uploaded if _covered_until(item) >= until]
-    if not matching and uploaded and (BackupState(config).read(SHIPPED) or {}).get("at", 0) >= until:
+    if not matching and uploaded and BackupState(config).read(SHIPPED).get("at", 0) >= until:
         # Nothing was written after the last upload, so it covers the requested time.
         return uploaded[-1:]
     if not matching:
@@ -186,7 +179,7 @@ def first_per_node(matching: Sequence[Snapshot], backup: Backup) -> list[Snapsho
     After a failure of several nodes, some may number their changes differently from the backup's node. Snapshots taken
     more than a day after the backup may lack the oldest logs, so only the first of those is used.
     """
-    recent = [item for item in matching[1:] if item.time - backup.began < binary_logs.DAY]
+    recent = [item for item in matching[1:] if item.time - backup.began < DAY]
     first: dict[str, Snapshot] = {}
     for item in (matching[0], *recent):
         first.setdefault(item.tags.get("node", ""), item)
@@ -202,9 +195,6 @@ def _download_snapshot(repository: Repository, logs: Snapshot) -> list[Path]:
     LOGS_DIRECTORY.mkdir(parents=True, mode=0o700)
     repository.run(["restore", logs.id, "--target", str(LOGS_DIRECTORY)], LOAD_SECONDS)
     return sorted(LOGS_DIRECTORY.rglob(f"{BINARY_LOG.default}.[0-9]*"), key=lambda path: int(path.suffix[1:]))
-
-
-# ---------------------------------------------------------------- full restore
 
 
 def install(name: str) -> str:
@@ -239,9 +229,6 @@ def reset_backup_state(config: NodeConfig) -> None:
     state.write(LAST, NO_BACKUP)
     state.remove(SHIPPED)
     state.remove(FAILED)
-
-
-# ---------------------------------------------------------------- files
 
 
 def restore_files(config: NodeConfig, repository: Repository, backup: Backup, path: str, into: str) -> dict[str, str]:

@@ -18,6 +18,7 @@ from typing import IO
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
+from trivet.node.services.backup.binlog_check import format_time
 from trivet.node.services.backup.rows import COUNT_QUERIES, client, lines, parse_counts
 
 PREPARE_SECONDS = 6 * 3600.0
@@ -33,16 +34,14 @@ _LOCAL_DOMAIN_ERROR = re.compile(rb"(ERROR: Binary logs never reached expected G
 class RestoredServer:
     """A MariaDB server with its data and socket in a private directory."""
 
-    def __init__(self, folder: Path, memory_mib: int = MEMORY_MIB) -> None:
+    def __init__(self, folder: Path) -> None:
         self.folder = folder
         self.data = folder / "data"
         self.socket = folder / "socket"
         self._log = folder / "server.log"
-        self._memory = memory_mib
         self._process: subprocess.Popen[bytes] | None = None
 
     def fill(self, stream: IO[bytes] | int) -> None:
-        """Unpack a mariadb-backup stream."""
         shutil.rmtree(self.folder, ignore_errors=True)
         self.data.mkdir(parents=True, mode=0o700)
         result = subprocess.run(
@@ -58,14 +57,14 @@ class RestoredServer:
 
     def prepare(self) -> None:
         """Make the data files consistent."""
-        argv = ["mariadb-backup", "--prepare", f"--target-dir={self.data}", f"--use-memory={self._memory}M"]
+        argv = ["mariadb-backup", "--prepare", f"--target-dir={self.data}", f"--use-memory={MEMORY_MIB}M"]
         run_command(argv, PREPARE_SECONDS)
         for name in GALERA_FILES:
             (self.data / name).unlink(missing_ok=True)
         run_command(["chown", "--recursive", f"{ACCOUNT}:{ACCOUNT}", str(self.folder)], 600.0)
 
     @contextlib.contextmanager
-    def running(self, ports: Sequence[int] = ()) -> Iterator[RestoredServer]:
+    def running(self, ports: Sequence[int] = ()) -> Iterator[None]:
         """Run the server for the duration of the context.
 
         Args:
@@ -73,7 +72,7 @@ class RestoredServer:
         """
         self._start(ports)
         try:
-            yield self
+            yield
         finally:
             self.end()
 
@@ -94,7 +93,7 @@ class RestoredServer:
             "--performance-schema=OFF",
             "--event-scheduler=OFF",
             "--max-allowed-packet=1G",
-            f"--innodb-buffer-pool-size={self._memory}M",
+            f"--innodb-buffer-pool-size={MEMORY_MIB}M",
             "--innodb-flush-log-at-trx-commit=0",
             f"--tmpdir={self.folder}",
         ]
@@ -127,11 +126,7 @@ class RestoredServer:
             position: The GTID to start after.
             until: Epoch seconds, or infinity for all changes.
         """
-        stop_option = (
-            [f"--stop-datetime={time.strftime('%Y-%m-%d %H:%M:%S', time.gmtime(until))}"]
-            if until < float("inf")
-            else []
-        )
+        stop_option = [f"--stop-datetime={format_time(until)}"] if until < float("inf") else []
         environment = {**os.environ, "TZ": "UTC"}
         reader = ["mariadb-binlog", "--no-defaults", f"--start-position={position}", *stop_option, *map(str, logs)]
         with (

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import subprocess
 from collections.abc import Iterator, Sequence
-from types import TracebackType
+from typing import NoReturn
 
 from trivet.node.common.errors import AgentError
 from trivet.node.services.database.tables import TABLES_WITH_ROWS
@@ -54,9 +54,7 @@ class RowCounter:
         self._ask("SELECT 1")
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def __exit__(self, *_error: object) -> None:
         self._process.kill()
         self._process.communicate()
 
@@ -86,7 +84,7 @@ class RowCounter:
             lines.append(line.rstrip("\n"))
         return self._raise_client_error()
 
-    def _raise_client_error(self) -> Sequence[str]:
+    def _raise_client_error(self) -> NoReturn:
         _, errors = self._process.communicate()
         raise AgentError(f"mariadb: {errors.strip() or 'the connection was closed'}")
 

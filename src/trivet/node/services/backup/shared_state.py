@@ -9,9 +9,8 @@ from __future__ import annotations
 import contextlib
 import fcntl
 import json
-import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +18,7 @@ from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application.releases import Store as Releases
+from trivet.node.services.backup.progress import Report, repeating
 from trivet.node.specs.backup import SHARED_STATE_DIRECTORY
 
 LAST, FAILED, VERIFIED, VERIFICATION_FAILED, SHIPPED = "last", "failed", "proven", "unproven", "shipped"
@@ -51,11 +51,11 @@ class BackupState:
         directory.mkdir(mode=0o700, exist_ok=True)
         return directory
 
-    def read(self, name: str) -> dict[str, Any] | None:
+    def read(self, name: str) -> dict[str, Any]:
+        """Return a state file's content; empty if it is missing or invalid."""
         with contextlib.suppress(FileNotFoundError, ValueError):
-            content: dict[str, Any] = json.loads((self._directory / f"{name}.json").read_text(encoding="utf-8"))
-            return content
-        return None
+            return json.loads((self._directory / f"{name}.json").read_text(encoding="utf-8")) or {}
+        return {}
 
     def write(self, name: str, content: dict[str, Any]) -> None:
         replace_file(self._directory / f"{name}.json", json.dumps(content), PRIVATE)
@@ -71,39 +71,34 @@ class BackupState:
     def has_log_gap(self) -> bool:
         """Return whether some node's binary logs do not continue from the last backup."""
         record = self.read(GAP)
-        return record is not None and record.get("backup") == (self.read(LAST) or {}).get("id")
+        return bool(record) and record.get("backup") == self.read(LAST).get("id")
 
     def is_retry_delayed(self) -> bool:
         """Return whether the retry delay is still running. A failure time in the future (a clock change) is ignored."""
-        failed = self.read(FAILED) or {}
+        failed = self.read(FAILED)
         return bool(failed.get("at", 0) <= time.time() < failed.get("again", 0))
 
     @contextlib.contextmanager
-    def running(self, owner: str, report: Callable[[str], None]) -> Iterator[Callable[[str], None]]:
+    def running(self, owner: str, report: Report) -> Iterator[Report]:
         """Publish this node's backup progress and a heartbeat for the duration of the context.
 
         Yields a progress callback that records each line and passes it on to ``report``.
         """
         record = {"node": self._name, "owner": owner, "began": time.time(), "step": "starting"}
-        finished = threading.Event()
 
-        def send_heartbeats() -> None:
-            while not finished.wait(HEARTBEAT_SECONDS):
-                with contextlib.suppress(AgentError, OSError):
-                    self.write(RUNNING, {**record, "at": time.time()})
+        def send_heartbeat() -> None:
+            with contextlib.suppress(AgentError, OSError):
+                self.write(RUNNING, {**record, "at": time.time()})
 
         def report_step(text: str) -> None:
             record["step"] = text
             report(text)
 
         self.write(RUNNING, {**record, "at": time.time()})
-        heartbeat = threading.Thread(target=send_heartbeats, daemon=True)
-        heartbeat.start()
         try:
-            yield report_step
+            with repeating(send_heartbeat, HEARTBEAT_SECONDS):
+                yield report_step
         finally:
-            finished.set()
-            heartbeat.join()
             with contextlib.suppress(AgentError, OSError):
                 self.remove(RUNNING)
 

@@ -51,7 +51,6 @@ class RepositoryContents:
 
     @property
     def any(self) -> bool:
-        """Whether there is any backup, including a damaged one."""
         return bool(self.backups or self.damaged or self.unread)
 
     def of(self, names: Sequence[str]) -> list[str]:
