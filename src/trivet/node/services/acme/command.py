@@ -11,7 +11,6 @@ from typing import Any
 
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
-from trivet.node.health.config import NodeConfig
 from trivet.node.services.acme.lego import Order
 from trivet.node.services.acme.renew import install_certificate, renew
 from trivet.node.services.application.releases import Store
@@ -31,7 +30,7 @@ def run_renew(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
     order, changed, failure = Order.load(), False, ""
     if order.directory:
         try:
-            store = Store(NodeConfig.from_mapping(config))
+            store = Store.of(config)
             store.ready()
             record = renew(store.directory / "acme.json", order, retry=args.retry, force=args.force)
             failure = record.failure

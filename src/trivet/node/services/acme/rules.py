@@ -11,7 +11,6 @@ from trivet.node.services.acme.facts import RETRY, AcmeFacts
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Yield each distinct renewal problem once."""
     problems = {facts.of(AcmeFacts).complaint(facts.host.clock): node for node, facts in cluster.members()}
     for reason, node in problems.items():
         if reason:

@@ -8,16 +8,17 @@ import asyncio
 import json
 import logging
 import socket
-import time
 from collections.abc import Mapping
 from typing import Any
 from urllib.parse import urlsplit, urlunsplit
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
+from trivet.node.common.wait import attempts
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline
 from trivet.node.health.http import OK, Response, exchange
+from trivet.node.services.application.arguments import add_command
 from trivet.node.services.cache import keys
 from trivet.node.services.cache.collect import collect
 from trivet.node.services.cache.relay import Relay
@@ -32,17 +33,13 @@ MIB = 1024 * 1024
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
     commands = subparsers.add_parser("cache", help="manage the page cache").add_subparsers(required=True)
-    commands.add_parser("relay", help="run the relay that sends purges to every node").set_defaults(run=run_relay)
-    status = commands.add_parser("status", help="show this node's Varnish statistics")
+    add_command(commands, "relay", run_relay, "run the relay that sends purges to every node")
+    status = add_command(commands, "status", run_status, "show this node's Varnish statistics")
     status.add_argument("--wait", type=float, default=0.0, metavar="SECONDS", help="time to wait for it to start")
-    status.set_defaults(run=run_status)
-    purge = commands.add_parser("purge", help="purge pages on all nodes")
+    purge = add_command(commands, "purge", run_purge, "purge pages on all nodes")
     purge.add_argument("key", nargs="+", help=f"a tag, or {keys.ALL}")
-    purge.set_defaults(run=run_purge)
-    look = commands.add_parser("look", help="show a guest page's cache state on this node")
-    look.add_argument("url")
+    look = add_command(commands, "look", run_look, "show a guest page's cache state on this node", "url")
     look.add_argument("--fetch", action="store_true", help="request the page as a guest")
-    look.set_defaults(run=run_look)
 
 
 def run_relay(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
@@ -52,12 +49,13 @@ def run_relay(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
 
 
 def run_status(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Return Varnish's counters since it started."""
-    node, deadline = NodeConfig.from_mapping(config), time.monotonic() + args.wait
-    while error := (facts := collect(node, Deadline(CHECK_SECONDS))).error or facts.relay.error:
-        if time.monotonic() >= deadline:
-            raise AgentError(error)
-        time.sleep(0.2)
+    node = NodeConfig.from_mapping(config)
+    for _ in attempts(args.wait, 0.2):
+        facts = collect(node, Deadline(CHECK_SECONDS))
+        if not (error := facts.error or facts.relay.error):
+            break
+    else:
+        raise AgentError(error)
     counters = json.loads(run_command(["varnishstat", "-j"], 30.0).stdout)["counters"]
     count = {name.removeprefix("MAIN."): item["value"] for name, item in counters.items()}
     return {

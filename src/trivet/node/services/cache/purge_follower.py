@@ -52,7 +52,6 @@ class PurgeFollower:
         self._had_majority = False
 
     def is_reachable(self, peer: Peer) -> bool:
-        """Return whether a peer has responded recently."""
         return time.monotonic() < peer.heard + self._seconds
 
     def permit_seconds(self) -> float:

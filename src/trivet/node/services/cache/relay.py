@@ -189,7 +189,6 @@ def _active_names() -> list[str]:
 
 @functools.lru_cache(maxsize=1)
 def _load_instances(name: str | None) -> tuple[instance.Instance, ...]:
-    """Return an instance and its companions; empty before the first deploy."""
     return instance.load(name).together if name else ()
 
 

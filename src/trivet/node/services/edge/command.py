@@ -6,11 +6,11 @@ from __future__ import annotations
 import argparse
 import asyncio
 import logging
-import time
 from collections.abc import Mapping
 from typing import Any
 
 from trivet.node.common.errors import AgentError
+from trivet.node.common.wait import attempts
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.acme.renew import install_certificate
 from trivet.node.services.cache import edges, wire
@@ -33,16 +33,14 @@ def run_relay(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
 
 def run_certificate(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     """Fetch the certificate from any node and load it into HAProxy. The key travels only over the edge link."""
-    deadline = time.monotonic() + args.wait
-    while True:
+    for _ in attempts(args.wait, 0.5):
         try:
             pem = asyncio.run(request_node("own", "CERTIFICATE", {"Proof": edges.link_token()}))["pem"]
         except wire.FAILURES as error:
-            if time.monotonic() >= deadline:
-                raise AgentError(
-                    f"this edge cannot reach the nodes ({error!r}); "
-                    "allow HTTPS access to edge_origin_addresses, and see journalctl -u haproxy"
-                ) from error
-            time.sleep(0.5)
+            failure = error
         else:
             return {"changed": install_certificate(pem)}
+    raise AgentError(
+        f"this edge cannot reach the nodes ({failure!r}); "
+        "allow HTTPS access to edge_origin_addresses, and see journalctl -u haproxy"
+    ) from failure

@@ -58,7 +58,6 @@ def _request_proxied(config: NodeConfig, deadline: Deadline) -> Response:
 
 
 def time_request(request: Callable[[], Response]) -> Page:
-    """Send a request, and record its status or error and its duration."""
     started = time.monotonic()
     try:
         response = request()

@@ -21,8 +21,6 @@ class Page:
 
 @dataclass(frozen=True, kw_only=True)
 class WebFacts(ServiceFacts):
-    """The unit states of nginx and PHP-FPM, and the results of two page requests."""
-
     NAME = "web"
 
     nginx: str = "unknown"

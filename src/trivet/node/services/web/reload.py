@@ -9,12 +9,13 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from trivet.node.common.command import run_command
 from trivet.node.common.flag_files import FlagFiles
+from trivet.node.common.wait import wait_until
 from trivet.node.health.config import DRAIN_DIRECTORY, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, http_get, unit_state
 from trivet.node.services.proxy.command import query_agent
@@ -48,9 +49,9 @@ def reload_php(units: Sequence[str], config: NodeConfig, seconds: float = ACTIVE
     with _drained(config, seconds) as drained:
         if "yes" in _unit_property("NeedDaemonReload", running):
             run_command(["systemctl", "daemon-reload"], SYSTEMD_SECONDS)
-        before = {child for unit in running for child in child_pids(unit)}
+        before = _child_pids(running)
         run_command(["systemctl", "reload", *running], SYSTEMD_SECONDS)
-        _wait(lambda: not before & {child for unit in running for child in child_pids(unit)}, CHILDREN_SECONDS)
+        wait_until(lambda: not before & _child_pids(running), CHILDREN_SECONDS, POLL_SECONDS)
     return {"reloaded": running, "drained": drained}
 
 
@@ -67,7 +68,7 @@ def _drained(config: NodeConfig, seconds: float) -> Iterator[bool]:
     flags.set(SERVICE, OWNER, DRAIN_PROPAGATION_SECONDS + seconds + SYSTEMD_SECONDS + CHILDREN_SECONDS)
     try:
         time.sleep(DRAIN_PROPAGATION_SECONDS)
-        _wait(lambda: count_active_requests(config) == 0, seconds)
+        wait_until(lambda: count_active_requests(config) == 0, seconds, POLL_SECONDS)
         yield True
     finally:
         flags.clear(SERVICE)
@@ -105,20 +106,14 @@ def count_active_requests(config: NodeConfig) -> int:
     return max(0, int(match[1]) - 1) if match else 0
 
 
-def child_pids(unit: str) -> set[int]:
-    """Return the process ids of the children of a unit's main process."""
-    master = _unit_property("MainPID", [unit]).strip()
-    try:
-        return {int(word) for word in (PROCESSES / master / "task" / master / "children").read_text().split()}
-    except OSError:
-        return set()
+def _child_pids(units: Sequence[str]) -> set[str]:
+    pids: set[str] = set()
+    for unit in units:
+        master = _unit_property("MainPID", [unit]).strip()
+        with suppress(OSError):
+            pids.update((PROCESSES / master / "task" / master / "children").read_text().split())
+    return pids
 
 
 def _unit_property(name: str, units: Sequence[str]) -> str:
     return run_command(["systemctl", "show", f"--property={name}", "--value", "--", *units], QUERY_SECONDS).stdout
-
-
-def _wait(condition: Callable[[], bool], seconds: float) -> None:
-    deadline = time.monotonic() + seconds
-    while not condition() and time.monotonic() < deadline:
-        time.sleep(POLL_SECONDS)

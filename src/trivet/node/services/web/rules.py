@@ -57,13 +57,9 @@ def _check_node(cluster: Cluster, node: str, facts: NodeFacts, *, proxied: bool)
     if unresponsive := cluster.unresponsive_finding(SERVICE, node, web, "nginx", web.nginx):
         yield unresponsive
         return
-    yield from filter(
-        None,
-        (
-            cluster.unit(SERVICE, node, "nginx", web.nginx),
-            cluster.unit(SERVICE, node, "php*-fpm", web.php_fpm),
-        ),
-    )
+    for unit, state in (("nginx", web.nginx), ("php*-fpm", web.php_fpm)):
+        if finding := cluster.unit(SERVICE, node, unit, state):
+            yield finding
     # The direct request may fail during a reload. The proxied one must not, because HAProxy then uses another node.
     if not {web.nginx, web.php_fpm} & set(TRANSITIONAL_STATES):
         yield from _check_page(cluster, node, facts, "the local nginx", web.direct, "nginx")
