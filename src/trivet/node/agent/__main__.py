@@ -22,13 +22,14 @@ and root's shell may have any umask."""
 
 def main(arguments: Sequence[str] | None = None) -> int:
     argv = sys.argv[1:] if arguments is None else list(arguments)
-    if argv[:1] == [magento.PROGRAM]:
+    command = next(iter(argv), "")
+    if command == magento.PROGRAM:
         from trivet.node.magento.main import main as run_recipe
 
         return run_recipe(argv[1:])
-    for name in BLOCKED_IMPORTS.get(next(iter(argv), ""), ()):
+    for name in BLOCKED_IMPORTS.get(command, ()):
         sys.modules.setdefault(name, None)  # type: ignore[arg-type]  # Makes the import fail.
-    if next(iter(argv), "") not in KEEP_UMASK:
+    if command not in KEEP_UMASK:
         os.umask(0o022)
     try:
         code, response = dispatch(argv)

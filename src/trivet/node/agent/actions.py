@@ -10,17 +10,17 @@ from __future__ import annotations
 import argparse
 import contextlib
 import re
-import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from pathlib import Path
-from typing import Any
 
+from trivet.node.agent.arguments import Config, Response, Subparsers, add_command
 from trivet.node.agent.events import EVENTS_DIRECTORY, EventJournal
 from trivet.node.agent.symptoms import REPAIRS
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.common.repair import RepairFunction
 from trivet.node.common.symptom import KILL, START, RepairAction
+from trivet.node.common.wait import attempts
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import instance
 from trivet.node.specs.application import UNIT
@@ -36,23 +36,21 @@ INSTALLED_UNITS = Path("/usr/lib/systemd/system")
 PHP_FPM = "php-fpm"
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    repair = subparsers.add_parser("repair", help="run one repair action on behalf of an operator")
+def add_commands(subparsers: Subparsers) -> None:
+    repair = add_command(subparsers, "repair", run_repair, "run one repair action on behalf of an operator")
     repair.add_argument("kind", choices=tuple(ACTIONS))
     repair.add_argument("arguments", nargs="*")
     repair.add_argument("--owner", required=True, help="who requests the repair (recorded)")
-    repair.set_defaults(run=run_repair)
 
 
-def run_repair(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
+def run_repair(args: argparse.Namespace, config: Config) -> Response:
     node = NodeConfig.from_mapping(config)
     summary = perform(RepairAction(args.kind, tuple(args.arguments)), node, config)
     EventJournal(EVENTS_DIRECTORY).append(node.name, "repaired", text=summary, by=args.owner)
     return {"node": node.name, "did": summary}
 
 
-def perform(remedy: RepairAction, config: NodeConfig, data: Mapping[str, Any]) -> str:
-    """Run a repair action. ``data`` is the content of ``node.json``."""
+def perform(remedy: RepairAction, config: NodeConfig, data: Config) -> str:
     return ACTIONS[remedy.kind](remedy.arguments, config, data)
 
 
@@ -75,7 +73,7 @@ def _systemctl(action: str, *words: str) -> None:
     run_command(["systemctl", action, *words], SYSTEMD_SECONDS)
 
 
-def _start(units: Sequence[str], _config: NodeConfig, _data: Mapping[str, Any]) -> str:
+def _start(units: Sequence[str], _config: NodeConfig, _data: Config) -> str:
     names = [full_unit_name(unit) for unit in units]
     for name in names:
         # Reset systemd's start limit: the agent limits the attempts now. This fails for a unit that systemd has
@@ -86,7 +84,7 @@ def _start(units: Sequence[str], _config: NodeConfig, _data: Mapping[str, Any]) 
     return f"started {', '.join(names)}"
 
 
-def _kill(units: Sequence[str], _config: NodeConfig, _data: Mapping[str, Any]) -> str:
+def _kill(units: Sequence[str], _config: NodeConfig, _data: Config) -> str:
     """Kill and restart hung units. A stopped process ignores SIGTERM, and MariaDB's unit never sends SIGKILL."""
     for unit in units:
         kill_target = "main" if unit in KILL_MAIN_ONLY else "all"
@@ -99,12 +97,10 @@ def _kill(units: Sequence[str], _config: NodeConfig, _data: Mapping[str, Any]) -
 
 
 def _wait_active(names: Sequence[str]) -> str:
-    deadline = time.monotonic() + ACTIVE_TIMEOUT_SECONDS
-    while time.monotonic() < deadline:
+    for _ in attempts(ACTIVE_TIMEOUT_SECONDS, POLL_SECONDS):
         with contextlib.suppress(AgentError):
             _systemctl("is-active", "--quiet", *names)
             return "active again"
-        time.sleep(POLL_SECONDS)
     return f"not active yet after {ACTIVE_TIMEOUT_SECONDS:.0f} s"
 
 

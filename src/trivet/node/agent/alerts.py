@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import Any
 
+from trivet.node.agent.arguments import Config, Response, Subparsers, add_command, add_group
 from trivet.node.agent.receivers import DELIVERY_ERRORS, Alert, Receiver
 from trivet.node.agent.repair import IncidentEvent, Notice, Policy
 from trivet.node.common.symptom import Symptom
@@ -94,20 +95,19 @@ def parse_alerts(settings: Mapping[str, Any]) -> Alerts:
     return Alerts(tuple(map(str, command)), webhook, receivers)
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("alert", help="send alerts").add_subparsers(required=True)
-    commands.add_parser("test", help="send a test alert to every receiver, without retries").set_defaults(run=run_test)
-    send = commands.add_parser("send", help="forward an alert from the grid machine, which has no agent")
+def add_commands(subparsers: Subparsers) -> None:
+    commands = add_group(subparsers, "alert", "send alerts")
+    add_command(commands, "test", run_test, "send a test alert to every receiver, without retries")
+    send = add_command(commands, "send", run_send, "forward an alert from the grid machine, which has no agent")
     send.add_argument("alert", type=json.loads, metavar="JSON")
-    send.set_defaults(run=run_send)
 
 
-def run_send(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+def run_send(args: argparse.Namespace, _config: Config) -> Response:
     """Forward an escalated alert or its resolution, and return the result for each receiver."""
     return _send_to_all(args.alert, RETRY_DELAYS_SECONDS)
 
 
-def run_test(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
+def run_test(_args: argparse.Namespace, config: Config) -> Response:
     """Send a test alert that is not escalated, and return the result for each receiver."""
     reason = "this is a test alert; nothing is wrong"
     symptom = Symptom(service="host", subject="alerts", problem="test", reason=reason, looks=1, waits=True)

@@ -86,7 +86,7 @@ class Channel:
             try:
                 connection, (address, _port) = listener.accept()
             except OSError:
-                if listener.fileno() < 0 or not _is_listening(listener):
+                if listener.fileno() < 0 or not listener.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN):
                     return
                 time.sleep(ACCEPT_RETRY_SECONDS)  # Temporarily out of file descriptors.
                 continue
@@ -164,10 +164,6 @@ def _read_line(stream: Any) -> bytes:
     if not line.endswith(b"\n"):
         raise ValueError("the connection was closed")
     return line
-
-
-def _is_listening(listener: socket.socket) -> bool:
-    return bool(listener.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN))
 
 
 def create_listener(address: str, port: int = PORT) -> socket.socket:

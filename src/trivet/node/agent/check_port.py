@@ -55,7 +55,9 @@ class CheckPort:
             line = connection.recv(REQUEST_BYTES)
         response = self._replies(_parse_request(line)) if line.endswith(b"\n") else None
         if isinstance(response, str):
-            _send(connection, response)
+            # One line always fits into the send buffer of a new connection.
+            with connection, contextlib.suppress(OSError):
+                connection.send(f"{response}\n".encode())
         else:
             task = self._loop.create_task(self._respond_later(connection, line, response))
             self._waiting.add(task)
@@ -65,9 +67,11 @@ class CheckPort:
         if self._listener.fileno() >= 0:
             self._loop.add_reader(self._listener, self._accept)
 
-    async def _respond_later(self, connection: socket.socket, line: bytes, response: Awaitable[str] | None) -> None:
+    async def _respond_later(
+        self, connection: socket.socket, line: bytes, response: str | Awaitable[str] | None
+    ) -> None:
         """Handle the slow path: the request is incomplete, or the response must be awaited."""
-        with contextlib.closing(connection), contextlib.suppress(OSError, TimeoutError):
+        with connection, contextlib.suppress(OSError, TimeoutError):
             async with asyncio.timeout(REQUEST_SECONDS):
                 while response is None:
                     chunk = await self._loop.sock_recv(connection, REQUEST_BYTES)
@@ -75,23 +79,13 @@ class CheckPort:
                     if not chunk or len(line) > REQUEST_BYTES:
                         return
                     if b"\n" in line:
-                        answer = self._replies(_parse_request(line))
-                        response = _as_awaitable(answer) if isinstance(answer, str) else answer
-                await self._loop.sock_sendall(connection, f"{await response}\n".encode())
-
-
-async def _as_awaitable(answer: str) -> str:
-    return answer
+                        response = self._replies(_parse_request(line))
+                answer = response if isinstance(response, str) else await response
+                await self._loop.sock_sendall(connection, f"{answer}\n".encode())
 
 
 def _parse_request(line: bytes) -> str:
     return line.partition(b"\n")[0].decode(errors="replace").strip()
-
-
-def _send(connection: socket.socket, response: str) -> None:
-    # One line always fits into the send buffer of a new connection.
-    with contextlib.closing(connection), contextlib.suppress(OSError):
-        connection.send(f"{response}\n".encode())
 
 
 def create_listener(address: str, port: int = CHECK_PORT) -> socket.socket:

@@ -14,21 +14,20 @@ import shutil
 import sys
 import tempfile
 import zipfile
-from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
 
+from trivet.node.agent.arguments import Config, Response, Subparsers, add_command
 from trivet.node.common.errors import AgentError
 
 RETAINED_VERSIONS = 2
 """Includes the previous version, which running processes may still use."""
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    subparsers.add_parser("compile", help="byte-compile the agent for this Python").set_defaults(run=run_compile)
+def add_commands(subparsers: Subparsers) -> None:
+    add_command(subparsers, "compile", run_compile, "byte-compile the agent for this Python")
 
 
-def run_compile(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+def run_compile(_args: argparse.Namespace, _config: Config) -> Response:
     """Compile the archive that this process runs from."""
     target = Path(sys.path[0])
     changed = not target.is_dir()

@@ -11,10 +11,11 @@ import fcntl
 import json
 import os
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from pathlib import Path
-from typing import Any, TextIO
+from typing import Any
 
+from trivet.node.agent.arguments import Config, Response, Subparsers, add_command
 from trivet.node.specs import host
 
 EVENTS_DIRECTORY = host.EVENTS_DIRECTORY.default
@@ -26,13 +27,12 @@ MAX_ROTATED_FILES = 4
 Event = dict[str, Any]
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    events = subparsers.add_parser("events", help="list failures and repairs on this node")
+def add_commands(subparsers: Subparsers) -> None:
+    events = add_command(subparsers, "events", run_events, "list failures and repairs on this node")
     events.add_argument("--since", type=float, default=0.0, metavar="EPOCH", help="only events after this time")
-    events.set_defaults(run=run_events)
 
 
-def run_events(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
+def run_events(args: argparse.Namespace, config: Config) -> Response:
     return {"node": config["name"], "events": list(EventJournal(EVENTS_DIRECTORY).read(args.since))}
 
 
@@ -53,7 +53,9 @@ class EventJournal:
             fcntl.flock(lock, fcntl.LOCK_EX)
             self._rotate()
             with self._file(0).open("a+", encoding="utf-8") as stream:
-                stream.write(("" if _ends_with_newline(stream) else "\n") + json.dumps(event, default=str) + "\n")
+                stream.write(
+                    ("" if _ends_with_newline(self._file(0)) else "\n") + json.dumps(event, default=str) + "\n"
+                )
                 stream.flush()
                 os.fsync(stream.fileno())
         return event
@@ -81,12 +83,11 @@ class EventJournal:
                 self._file(number - 1).replace(self._file(number))
 
 
-def _ends_with_newline(stream: TextIO) -> bool:
+def _ends_with_newline(path: Path) -> bool:
     """Return false if the last line is incomplete, as after a power failure."""
-    size = stream.seek(0, os.SEEK_END)
-    if size == 0:
-        return True
-    with Path(stream.name).open("rb") as file:
+    with path.open("rb") as file:
+        if file.seek(0, os.SEEK_END) == 0:
+            return True
         file.seek(-1, os.SEEK_END)
         return file.read(1) == b"\n"
 

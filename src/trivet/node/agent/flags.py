@@ -9,29 +9,28 @@ from __future__ import annotations
 
 import argparse
 from dataclasses import asdict, replace
-from typing import Any
 
 from trivet.node.agent import lease, units
+from trivet.node.agent.arguments import Config, Response, Subparsers, add_command, add_group
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
-from trivet.node.common.listed_flags import Config, FlagKind, ListedFlag, list_flag_files
+from trivet.node.common.listed_flags import FlagKind, ListedFlag, list_flag_files
 from trivet.node.health.config import ANNOUNCED_DIRECTORY, DISABLED_UNITS_DIRECTORY, DRAIN_DIRECTORY, PAUSE_DIRECTORY
 from trivet.node.services.parts import parts
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("flags", help="manage temporary state on this node").add_subparsers(required=True)
-    commands.add_parser("list", help="list this node's flags and its lease vote").set_defaults(run=run_list)
-    clear = commands.add_parser("clear", help="clear flags")
+def add_commands(subparsers: Subparsers) -> None:
+    commands = add_group(subparsers, "flags", "manage temporary state on this node")
+    add_command(commands, "list", run_list, "list this node's flags and its lease vote")
+    clear = add_command(commands, "clear", run_clear, "clear flags")
     clear.add_argument("--owner", help="only flags of this owner")
     clear.add_argument("--kind", choices=tuple(KINDS), help="only flags of this kind")
     clear.add_argument("--all", action="store_true", help="flags of every owner and kind")
     clear.add_argument("--expired", action="store_true", help="only expired flags")
-    clear.set_defaults(run=run_clear)
-    commands.add_parser("expire", help="clear expired flags").set_defaults(run=run_expire)
+    add_command(commands, "expire", run_expire, "clear expired flags")
 
 
-def run_list(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
+def run_list(_args: argparse.Namespace, config: Config) -> Response:
     """List all flags. ``unknown`` holds the error for each kind that could not be read."""
     flags, unknown = list_flags(config)
     return {
@@ -53,7 +52,7 @@ def list_flags(config: Config) -> tuple[list[ListedFlag], dict[str, str]]:
     return flags, unknown
 
 
-def run_clear(args: argparse.Namespace, config: Config) -> dict[str, Any]:
+def run_clear(args: argparse.Namespace, config: Config) -> Response:
     """Clear the selected flags. Errors are raised after all other flags have been cleared."""
     if not (args.owner or args.kind or args.all):
         raise AgentError("select flags with --owner OWNER, --kind KIND or --all; `trivet-agent flags list` shows them")
@@ -84,7 +83,7 @@ def clear_flags(flags: list[ListedFlag], config: Config) -> tuple[list[dict[str,
     return cleared, failed
 
 
-def run_expire(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
+def run_expire(_args: argparse.Namespace, config: Config) -> Response:
     """Clear expired flags. Kinds that cannot be read are left for the next run."""
     flags, unknown = list_flags(config)
     cleared, failed = clear_flags([flag for flag in flags if flag.expired], config)

@@ -28,6 +28,7 @@ from typing import Any
 
 from trivet.node.agent import actions, liveness
 from trivet.node.agent.alerts import Alerts, build_alert, parse_alerts
+from trivet.node.agent.arguments import Config, Response, Subparsers, add_command
 from trivet.node.agent.channel import PORT, Channel, UntrustedMessage, create_listener
 from trivet.node.agent.events import EVENTS_DIRECTORY, EventJournal
 from trivet.node.agent.lease import VoteFile
@@ -113,8 +114,6 @@ class Settings:
 
 @dataclass(frozen=True)
 class HealerPaths:
-    """The healer's files and directories."""
-
     events: Path = EVENTS_DIRECTORY
     pause: Path = PAUSE_DIRECTORY
     lease: Path = LEASE_FILE
@@ -174,6 +173,7 @@ class Healer:
         places: HealerPaths = DEFAULT_PATHS,
     ) -> None:
         self._config = config
+        self._peers = [member for member in config.members if member.name != config.name]
         self._port = port
         self._data = data
         self._settings = settings
@@ -183,7 +183,6 @@ class Healer:
         self._pauses = FlagFiles(places.pause)
         self._vote = VoteFile(places.lease)
         self._memory_file = places.memory
-        self._policy = Policy()
         self._memory: Memory = load_incidents(places.memory)
         self._blocked_reason: str | None = None
         self._repair_thread: threading.Thread | None = None
@@ -192,10 +191,6 @@ class Healer:
         self._liveness_failures: tuple[str, ...] = ()
         self._runs: Mapping[str, int] = {}
         self._frequent_checks_until = float("-inf")
-
-    @property
-    def _peers(self) -> list[Member]:
-        return [member for member in self._config.members if member.name != self._config.name]
 
     def run(self) -> None:
         """Run the check loop until systemd stops the process."""
@@ -222,14 +217,10 @@ class Healer:
             return
         self._last_check = time.monotonic()
         before = self._active_incidents
-        decision = decide(self.view(), self._memory, time.monotonic(), self._policy)
+        decision = decide(self.view(), self._memory, time.monotonic(), Policy())
         self._memory = decision.memory
-        if (
-            self._active_incidents != before
-            or decision.held_back != self._blocked_reason
-            or decision.actions
-            or decision.notices
-        ):
+        changed = self._active_incidents != before or decision.held_back != self._blocked_reason
+        if changed or decision.actions or decision.notices:
             self._start_frequent_checks()
         save_incidents(self._memory_file, decision.memory)
         self._record_decision(decision)
@@ -251,14 +242,6 @@ class Healer:
         due = now - self._last_check >= self._settings.look_seconds
         return due or restarted or (has_problem and now < self._frequent_checks_until)
 
-    def _heal_report_due(self, *, has_problem: bool) -> bool:
-        """Return whether to request the GlusterFS heal report now, and if so record the time."""
-        now = time.monotonic()
-        due = has_problem or now - self._last_heal_report >= HEAL_REPORT_SECONDS
-        if due:
-            self._last_heal_report = now
-        return due
-
     def _start_frequent_checks(self) -> None:
         self._frequent_checks_until = time.monotonic() + FREQUENT_CHECKS_SECONDS
 
@@ -272,8 +255,7 @@ class Healer:
         return frozenset(key for key, incident in self._memory.items() if incident.gone_since is None)
 
     def view(self) -> View:
-        """Collect the facts of this node and of the peers that respond."""
-        has_problem = self._liveness_failures or self._active_incidents
+        has_problem = bool(self._liveness_failures or self._active_incidents)
         max_age = MAX_FACTS_AGE_SECONDS if has_problem else MAX_FACTS_AGE_INTERVALS * self._settings.look_seconds
         calls: dict[str, Callable[[], tuple[NodeFacts, MemberReport]]] = {
             f"{self._config.name} requests the facts of {peer.name}": partial(self._peer_facts, peer, max_age)
@@ -281,7 +263,10 @@ class Healer:
         }
         # In parallel: each collection takes seconds while a service hangs.
         own_key = f"{self._config.name} collects its own facts"
-        calls[own_key] = partial(self._own_facts, heal=self._heal_report_due(has_problem=bool(has_problem)))
+        heal = has_problem or time.monotonic() - self._last_heal_report >= HEAL_REPORT_SECONDS
+        if heal:
+            self._last_heal_report = time.monotonic()
+        calls[own_key] = partial(self._own_facts, heal=heal)
         results = run_parallel(calls, PEER_SECONDS)
         own = results.pop(own_key)
         # On a very slow machine the local collection may time out. Wait for it.
@@ -333,11 +318,10 @@ class Healer:
             details = {"service": action.symptom.service, "incident": action.symptom.key, "attempt": action.attempt}
             started = time.monotonic()
             try:
-                summary = self._perform(action)
+                kind, text = "repaired", self._perform(action)
             except (RuntimeError, OSError, ValueError) as error:
-                self._record("repair failed", **details, text=str(error), seconds=round(time.monotonic() - started, 1))
-            else:
-                self._record("repaired", **details, text=summary, seconds=round(time.monotonic() - started, 1))
+                kind, text = "repair failed", str(error)
+            self._record(kind, **details, text=text, seconds=round(time.monotonic() - started, 1))
 
     def _perform(self, action: Action) -> str:
         """Run a repair action, unless the node was paused or the lease was taken since the check."""
@@ -444,11 +428,11 @@ def save_incidents(path: Path, memory: Memory) -> None:
         replace_file(path, json.dumps(memory_to_dict(memory)), sync=False)
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    subparsers.add_parser("heal", help="monitor and repair this node (daemon)").set_defaults(run=run_heal)
+def add_commands(subparsers: Subparsers) -> None:
+    add_command(subparsers, "heal", run_heal, "monitor and repair this node (daemon)")
 
 
-def run_heal(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
+def run_heal(_args: argparse.Namespace, config: Config) -> Response:
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     node = NodeConfig.from_mapping(config)
     if node.web_only:

@@ -8,6 +8,7 @@ lines (``seq``). Appending a line twice is harmless, and a reader fills one node
 from __future__ import annotations
 
 import argparse
+import contextlib
 import fcntl
 import json
 import os
@@ -17,6 +18,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from trivet.node.agent.arguments import Config, Response, Subparsers, add_command, add_group
 from trivet.node.common.errors import AgentError
 from trivet.node.health import formats
 from trivet.node.specs import host
@@ -38,22 +40,17 @@ OPEN_STATES = ("running", "halted")
 Line = Mapping[str, Any]
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("journal", help="manage this node's copy of the journals").add_subparsers(
-        required=True
-    )
-    append = commands.add_parser("append", help="append lines, skipping those that exist")
+def add_commands(subparsers: Subparsers) -> None:
+    commands = add_group(subparsers, "journal", "manage this node's copy of the journals")
+    append = add_command(commands, "append", run_append, "append lines, skipping those that exist")
     append.add_argument("id", type=journal_id)
     append.add_argument("lines", nargs="+", metavar="JSON", help="JSON objects, each with a seq")
-    append.set_defaults(run=run_append)
-    read = commands.add_parser("read", help="print the lines of a journal")
+    read = add_command(commands, "read", run_read, "print the lines of a journal")
     read.add_argument("id", type=journal_id)
-    read.set_defaults(run=run_read)
-    commands.add_parser("list", help="list the journals, oldest first").set_defaults(run=run_list)
-    stop = commands.add_parser("stop", help="ask the runner of a change to stop at its next safe point")
+    add_command(commands, "list", run_list, "list the journals, oldest first")
+    stop = add_command(commands, "stop", run_stop, "ask the runner of a change to stop at its next safe point")
     stop.add_argument("id", type=journal_id)
     stop.add_argument("--by", required=True, help="who requests the stop")
-    stop.set_defaults(run=run_stop)
 
 
 def journal_id(text: str) -> str:
@@ -63,10 +60,10 @@ def journal_id(text: str) -> str:
     return text
 
 
-def run_append(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+def run_append(args: argparse.Namespace, _config: Config) -> Response:
     """Append lines and sync them to disk. The response includes any pending stop request."""
     lines = [json.loads(line) for line in args.lines]
-    if not all(isinstance(line, dict) and isinstance(line.get("seq"), int) for line in lines):
+    if not all(map(_is_line, lines)):
         raise AgentError("every journal line must be an object with an integer seq")
     path = _path(args.id)
     is_new = not path.exists()
@@ -95,11 +92,11 @@ def run_append(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str
     return {"id": args.id, "appended": len(missing), "stop_requested_by": _stop_requester(args.id)}
 
 
-def run_read(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    return {"id": args.id, "lines": _lines(args.id)}
+def run_read(args: argparse.Namespace, _config: Config) -> Response:
+    return {"id": args.id, "lines": read(_path(args.id))}
 
 
-def run_stop(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+def run_stop(args: argparse.Namespace, _config: Config) -> Response:
     """Store a stop request, which the runner receives with its next append. Resuming the run removes it."""
     if not _path(args.id).exists():
         raise AgentError(f"there is no journal {args.id} on this node")
@@ -107,8 +104,8 @@ def run_stop(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, 
     return {"id": args.id, "stop_requested_by": args.by}
 
 
-def run_list(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    return {"journals": [summary(name, _lines(name)) for name in _names()]}
+def run_list(_args: argparse.Namespace, _config: Config) -> Response:
+    return {"journals": _summaries()}
 
 
 def read(path: Path) -> list[dict[str, Any]]:
@@ -118,15 +115,15 @@ def read(path: Path) -> list[dict[str, Any]]:
 
 def parse(text: str) -> list[dict[str, Any]]:
     """Parse a journal, ordered by ``seq``. Skip incomplete lines."""
-    by_seq: dict[int, dict[str, Any]] = {}
+    lines = []
     for row in text.splitlines():
-        try:
-            line = json.loads(row)
-        except ValueError:
-            continue
-        if isinstance(line, dict) and isinstance(line.get("seq"), int):
-            by_seq.setdefault(line["seq"], line)
-    return [by_seq[number] for number in sorted(by_seq)]
+        with contextlib.suppress(ValueError):
+            lines.append(json.loads(row))
+    return merge([[line for line in lines if _is_line(line)]])
+
+
+def _is_line(data: object) -> bool:
+    return isinstance(data, dict) and isinstance(data.get("seq"), int)
 
 
 def merge(copies: Iterable[Sequence[Line]]) -> list[dict[str, Any]]:
@@ -189,16 +186,17 @@ def _summary(name: str, lines: Sequence[Line]) -> dict[str, Any]:
     for line in lines:
         if line.get("kind") == "end":
             seconds.setdefault(str(line.get("step")), []).append(float(line.get("seconds", 0.0)))
+    last: Line = lines[-1] if lines else {}
     return {
         "id": name,
         "owner": owners[-1] if owners else "unknown",
         "state": state_of(lines),
         "change": plan.get("plan", {}).get("change", {}),
         "began": lines[0].get("at") if lines else None,
-        "last": lines[-1].get("at") if lines else None,
+        "last": last.get("at"),
         "seconds": {step: round(statistics.median(values), 1) for step, values in seconds.items()},
-        "result": lines[-1].get("result") if lines else None,
-        "error": lines[-1].get("error") if lines else None,
+        "result": last.get("result"),
+        "error": last.get("error"),
     }
 
 
@@ -217,18 +215,15 @@ def _stop_requester(name: str) -> str | None:
         return None
 
 
-def _names() -> list[str]:
+def _summaries() -> list[dict[str, Any]]:
     # Names start with a timestamp, so this order is chronological.
-    return sorted(path.stem for path in JOURNAL_DIRECTORY.glob("*.jsonl"))
-
-
-def _lines(name: str) -> list[dict[str, Any]]:
-    return read(_path(name))
+    names = sorted(path.stem for path in JOURNAL_DIRECTORY.glob("*.jsonl"))
+    return [summary(name, read(_path(name))) for name in names]
 
 
 def _remove_old_journals() -> None:
     """Remove old journals, except those of unfinished changes."""
-    summaries = [summary(name, _lines(name)) for name in _names()]
+    summaries = _summaries()
     changes = [item for item in summaries if is_change(item["change"])]
     others = [item for item in summaries if not is_change(item["change"])]
     finished = [item for item in changes[:-RETAINED_JOURNALS] if item["state"] not in OPEN_STATES]

@@ -16,53 +16,45 @@ import fcntl
 import json
 import os
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, TextIO
+from typing import TextIO
 
+from trivet.node.agent.arguments import Config, Response, Subparsers, add_command
 from trivet.node.health.config import LEASE_FILE
 from trivet.node.health.facts import LeaseMode
-
-Response = dict[str, Any]
 
 
 class LeaseRefused(RuntimeError):
     """Another owner has this node's vote."""
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
+def add_commands(subparsers: Subparsers) -> None:
     parser = subparsers.add_parser("lease", help="manage this node's vote in the environment's lease")
     commands = parser.add_subparsers(dest="lease_command", required=True)
 
-    def add(
-        name: str, run: Callable[[argparse.Namespace, Mapping[str, Any]], Response], text: str
-    ) -> argparse.ArgumentParser:
-        command = commands.add_parser(name, help=text)
-        command.set_defaults(run=run)
-        return command
-
-    acquire = add("acquire", run_acquire, "give the vote to an owner, or renew it")
+    acquire = add_command(commands, "acquire", run_acquire, "give the vote to an owner, or renew it")
     acquire.add_argument("--owner", required=True, help="the owner, unique for each run")
     acquire.add_argument("--purpose", required=True, help="the purpose, as shown to operators")
     acquire.add_argument("--seconds", type=float, required=True, help="time until the vote expires")
     acquire.add_argument(
         "--mode", choices=list(LeaseMode), default=LeaseMode.HANDS_OFF, help="which other work the lease excludes"
     )
-    release = add("release", run_release, "release an owner's vote")
+    release = add_command(commands, "release", run_release, "release an owner's vote")
     release.add_argument("--owner", required=True)
-    add("show", run_show, "show who has the vote")
+    add_command(commands, "show", run_show, "show who has the vote")
 
 
-def run_acquire(args: argparse.Namespace, config: Mapping[str, Any]) -> Response:
+def run_acquire(args: argparse.Namespace, config: Config) -> Response:
     return {"lease": VoteFile(LEASE_FILE).acquire(args.owner, args.purpose, args.seconds, args.mode)}
 
 
-def run_release(args: argparse.Namespace, config: Mapping[str, Any]) -> Response:
+def run_release(args: argparse.Namespace, config: Config) -> Response:
     return {"released": VoteFile(LEASE_FILE).release(args.owner)}
 
 
-def run_show(args: argparse.Namespace, config: Mapping[str, Any]) -> Response:
+def run_show(args: argparse.Namespace, config: Config) -> Response:
     return {"lease": vote()}
 
 

@@ -76,11 +76,9 @@ def _cgroups(directory: Path, unit: str) -> Iterable[Path]:
 
 def _has_process(directory: Path, unit: str) -> bool:
     for group in _cgroups(directory, unit):
-        try:
+        with contextlib.suppress(OSError):
             if (group / "cgroup.procs").read_bytes():
                 return True
-        except OSError:
-            continue
     return False
 
 
@@ -91,14 +89,7 @@ def servers(deadline: Deadline) -> list[Server]:
 
 def failing_backends(config: NodeConfig, proxy_servers: list[Server]) -> tuple[str, ...]:
     """Return the backends in which this node's server is down, or that have two primaries."""
-    up = UpServers(
-        {
-            backend: frozenset(item.name for item in proxy_servers if item.backend == backend and _is_responding(item))
-            for backend in {item.backend for item in proxy_servers}
-        }
-    )
+    responding = [item for item in proxy_servers if item.up or item.state == "DRAIN"]
+    backends = {item.backend for item in proxy_servers}
+    up = UpServers({name: frozenset(item.name for item in responding if item.backend == name) for name in backends})
     return tuple(failure for repair in REPAIRS.values() for failure in repair.unserved(config, up))
-
-
-def _is_responding(server: Server) -> bool:
-    return server.up or server.state == "DRAIN"

@@ -4,35 +4,29 @@
 from __future__ import annotations
 
 import argparse
-from collections.abc import Mapping
 from dataclasses import asdict
-from typing import Any
 
+from trivet.node.agent.arguments import Config, Response, Subparsers, add_command, add_flag_options, check_expiry
 from trivet.node.agent.events import EVENTS_DIRECTORY, EventJournal
-from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.health.config import PAUSE_DIRECTORY, PAUSE_FLAG
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    pause = subparsers.add_parser("pause", help="suspend automatic repairs on this node")
-    pause.add_argument("--owner", required=True, help="who pauses (recorded)")
-    pause.add_argument("--expires", required=True, type=float, metavar="SECONDS", help="time until it expires")
-    pause.set_defaults(run=run_pause)
-    resume = subparsers.add_parser("resume", help="resume automatic repairs")
+def add_commands(subparsers: Subparsers) -> None:
+    pause = add_command(subparsers, "pause", run_pause, "suspend automatic repairs on this node")
+    add_flag_options(pause, "who pauses")
+    resume = add_command(subparsers, "resume", run_resume, "resume automatic repairs")
     resume.add_argument("--owner", required=True, help="who resumes (recorded)")
-    resume.set_defaults(run=run_resume)
 
 
-def run_pause(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    if args.expires <= 0:
-        raise AgentError("--expires must be a positive number of seconds")
+def run_pause(args: argparse.Namespace, config: Config) -> Response:
+    check_expiry(args.expires)
     flag = FlagFiles(PAUSE_DIRECTORY).set(PAUSE_FLAG, args.owner, args.expires)
     EventJournal(EVENTS_DIRECTORY).append(str(config["name"]), "paused", by=args.owner, expires=flag.expires)
     return {"paused": asdict(flag)}
 
 
-def run_resume(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
+def run_resume(args: argparse.Namespace, config: Config) -> Response:
     resumed = FlagFiles(PAUSE_DIRECTORY).clear(PAUSE_FLAG)
     if resumed:
         EventJournal(EVENTS_DIRECTORY).append(str(config["name"]), "resumed", by=args.owner)

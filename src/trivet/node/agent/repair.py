@@ -10,7 +10,7 @@ the same way. Nodes may briefly disagree on who is reachable, so these repairs a
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
@@ -111,8 +111,6 @@ class Decision:
     notices: tuple[Notice, ...] = ()
     held_back: str | None = None
     """Why all repairs are blocked."""
-    cluster_held_back: str | None = None
-    """Why cluster-wide repairs are blocked."""
 
 
 @dataclass
@@ -122,7 +120,6 @@ class _Draft:
     view: View
     now: float
     policy: Policy
-    cluster_held_back: str | None
     memory: dict[str, Incident] = field(default_factory=dict)
     actions: list[Action] = field(default_factory=list)
     notices: list[Notice] = field(default_factory=list)
@@ -134,7 +131,7 @@ def decide(view: View, memory: Memory, now: float, policy: Policy) -> Decision:
         # Checks made while repairs are blocked do not count towards a symptom's threshold.
         reset = {key: replace(incident, looks=0) for key, incident in memory.items()}
         return Decision(reset, held_back=reason)
-    draft = _Draft(view, now, policy, cluster_blocked_reason(view))
+    draft = _Draft(view, now, policy)
     relevant = (symptom for symptom in symptoms(view) if symptom.service in policy.services)
     active = {symptom.key: symptom for symptom in relevant if not is_suppressed(view, symptom)}
     for symptom in active.values():
@@ -142,7 +139,7 @@ def decide(view: View, memory: Memory, now: float, policy: Policy) -> Decision:
     for key, incident in memory.items():
         if key not in active:
             _resolve_incident(draft, incident)
-    return Decision(draft.memory, tuple(draft.actions), tuple(draft.notices), None, draft.cluster_held_back)
+    return Decision(draft.memory, tuple(draft.actions), tuple(draft.notices))
 
 
 def _update_incident(known: Incident | None, symptom: Symptom, draft: _Draft) -> Incident:
@@ -166,12 +163,9 @@ def _handle_incident(draft: _Draft, incident: Incident) -> None:
         if not incident.told and (not symptom.waits or repair_leader(draft.view) == draft.view.config.name):
             incident = replace(incident, told=True)
             draft.notices.append(_notice(draft, IncidentEvent.NOTICED, incident))
-        if (
-            symptom.remedy is not None
-            and _is_responsible(draft, symptom)
-            and _is_retry_due(incident, draft.now, draft.policy)
-        ):
-            incident = _attempt(draft, incident, symptom.remedy.kind)
+        remedy = symptom.remedy
+        if remedy is not None and _is_responsible(draft.view, symptom) and _is_retry_due(draft, incident, remedy.kind):
+            incident = _attempt(draft, incident, remedy.kind)
     draft.memory[symptom.key] = incident
 
 
@@ -188,22 +182,21 @@ def _attempt(draft: _Draft, incident: Incident, kind: str) -> Incident:
     return replace(incident, attempts=action.attempt, last_attempt=draft.now, last_kind=kind)
 
 
-def _is_retry_due(incident: Incident, now: float, policy: Policy) -> bool:
+def _is_retry_due(draft: _Draft, incident: Incident, kind: str) -> bool:
     """Return whether the backoff delay has passed. A different action, as the next step, needs no delay."""
-    if incident.last_attempt is None or incident.symptom.remedy is None:
+    if incident.last_attempt is None or (kind != incident.last_kind and incident.attempts < draft.policy.attempts):
         return True
-    if incident.symptom.remedy.kind != incident.last_kind and incident.attempts < policy.attempts:
-        return True
-    return now - incident.last_attempt >= policy.pause_after(incident.attempts)
+    return draft.now - incident.last_attempt >= draft.policy.pause_after(incident.attempts)
 
 
-def _is_responsible(draft: _Draft, symptom: Symptom) -> bool:
-    """Return whether this node is responsible for the repair and is allowed to run it."""
+def _is_responsible(view: View, symptom: Symptom) -> bool:
     if not symptom.cluster_wide:
         return True
-    if draft.cluster_held_back is not None:
+    if not _has_majority(view) or any(
+        not _can_repair(facts) or facts.host.package_lock for facts in view.heard.values()
+    ):
         return False
-    return symptom.each_its_part or repair_leader(draft.view) == draft.view.config.name
+    return symptom.each_its_part or repair_leader(view) == view.config.name
 
 
 def _resolve_incident(draft: _Draft, incident: Incident) -> None:
@@ -226,12 +219,16 @@ def repair_leader(view: View) -> str | None:
 
     Return None if no majority of the members responds.
     """
-    if len(view.heard) * 2 <= len(view.config.members):
+    if not _has_majority(view):
         return None
     candidates = [
         member for member in view.config.members if (facts := view.heard.get(member.name)) and _can_repair(facts)
     ]
     return min(candidates, key=lambda member: member.node_id).name if candidates else None
+
+
+def _has_majority(view: View) -> bool:
+    return len(view.heard) * 2 > len(view.config.members)
 
 
 def _can_repair(facts: NodeFacts) -> bool:
@@ -244,8 +241,10 @@ def blocked_reason(view: View, policy: Policy) -> str | None:
         return f"cannot read the flags of this node: {host.error}"
     if host.pause is not None:
         return f"paused by {host.pause.owner}"
-    if lease := _blocking_lease(view, policy):
-        return lease
+    for facts in (view.own, *view.peers.values()):
+        vote = facts.host.vote
+        if vote is not None and blocks_repairs(vote.owner, vote.mode, policy.lease_owner):
+            return f"{vote.owner} holds the lease for: {vote.purpose}"
     if host.package_lock:
         return "the package manager is running"
     if host.uptime_seconds < policy.boot:
@@ -257,36 +256,14 @@ def blocked_reason(view: View, policy: Policy) -> str | None:
     return None
 
 
-def _blocking_lease(view: View, policy: Policy) -> str | None:
-    """Describe a lease that blocks repairs, if any node voted for one. A backup's lease does not block them."""
-    for facts in (view.own, *view.peers.values()):
-        vote = facts.host.vote
-        if vote is not None and blocks_repairs(vote.owner, vote.mode, policy.lease_owner):
-            return f"{vote.owner} holds the lease for: {vote.purpose}"
-    return None
-
-
 def blocks_repairs(owner: str, mode: object, own_prefix: str = AGENT_OWNER) -> bool:
-    """Return whether a vote blocks repairs.
+    """Return whether a vote blocks repairs. A backup's vote does not.
 
     Args:
         mode: A :class:`LeaseMode`. An older agent's vote has none, and always blocks.
         own_prefix: Owners with this prefix never block.
     """
     return mode != LeaseMode.NO_CHANGE and not owner.startswith(own_prefix)
-
-
-def cluster_blocked_reason(view: View) -> str | None:
-    if len(view.heard) * 2 <= len(view.config.members):
-        return "no majority of the members is reachable"
-    for name, facts in view.heard.items():
-        if facts.host.error is not None:
-            return f"cannot read the flags of {name}: {facts.host.error}"
-        if facts.host.pause is not None:
-            return f"{name} is paused by {facts.host.pause.owner}"
-        if facts.host.package_lock:
-            return f"the package manager is running on {name}"
-    return None
 
 
 def is_suppressed(view: View, symptom: Symptom) -> bool:
@@ -303,11 +280,9 @@ def memory_to_dict(memory: Memory) -> dict[str, Any]:
 
 def memory_from_dict(data: Mapping[str, Any]) -> Memory:
     """Invert :func:`memory_to_dict`. Raise ``TypeError`` or ``ValueError`` for invalid data."""
-    return dict(_incidents(data))
-
-
-def _incidents(data: Mapping[str, Any]) -> Iterator[tuple[str, Incident]]:
+    memory = {}
     for key, item in data.items():
         incident = decode(Incident, {**item, "last_kind": None, "symptom": {**item["symptom"], "remedy": None}})
         kind = item.get("last_kind")
-        yield key, replace(incident, last_kind=str(kind) if kind else None)
+        memory[key] = replace(incident, last_kind=str(kind) if kind else None)
+    return memory

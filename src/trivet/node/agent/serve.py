@@ -21,10 +21,10 @@ import asyncio
 import contextlib
 import json
 import logging
-from collections.abc import Awaitable, Iterable, Mapping
+from collections.abc import Awaitable, Iterable
 from pathlib import Path
-from typing import Any
 
+from trivet.node.agent.arguments import Config, Response, Subparsers, add_command
 from trivet.node.agent.check_port import CheckPort, create_listener
 from trivet.node.agent.drain import SERVICES
 from trivet.node.agent.lease import is_vote_taken
@@ -65,8 +65,6 @@ def check_response(service: str, flags: FlagFiles) -> str:
 
 
 class Responder:
-    """Handles requests to the check port."""
-
     def __init__(self, flags: FlagFiles, runtime: AsyncRuntime, ports: Iterable[HoldPort]) -> None:
         self._flags = flags
         self._runtime = runtime
@@ -174,11 +172,11 @@ async def serve(config: NodeConfig) -> None:
         notify("READY=1")
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    subparsers.add_parser("serve", help="serve agent checks and hold ports (daemon)").set_defaults(run=run_serve)
+def add_commands(subparsers: Subparsers) -> None:
+    add_command(subparsers, "serve", run_serve, "serve agent checks and hold ports (daemon)")
 
 
-def run_serve(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
+def run_serve(_args: argparse.Namespace, config: Config) -> Response:
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     asyncio.run(serve(NodeConfig.from_mapping(config)))
     return {}

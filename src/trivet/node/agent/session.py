@@ -19,19 +19,21 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, TextIO
 
+from trivet.node.agent.arguments import Config, Response, Subparsers, add_command
 from trivet.node.agent.commands import MODULES, dispatch, named
 from trivet.node.agent.priority import low_priority
 
 READY = {"session": "ready"}
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    session = subparsers.add_parser("session", help="run commands from standard input, one JSON list per line")
+def add_commands(subparsers: Subparsers) -> None:
+    session = add_command(
+        subparsers, "session", run_session, "run commands from standard input, one JSON list per line"
+    )
     session.add_argument("load", nargs="*", type=named, choices=tuple(MODULES), help="commands to preload")
-    session.set_defaults(run=run_session)
 
 
-def run_session(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+def run_session(args: argparse.Namespace, _config: Config) -> Response:
     with low_priority():
         for command in args.load:
             importlib.import_module(f"trivet.node.{MODULES[command]}")

@@ -10,10 +10,9 @@ from __future__ import annotations
 import argparse
 import re
 import subprocess
-from collections.abc import Mapping
 from dataclasses import asdict
-from typing import Any
 
+from trivet.node.agent.arguments import Config, Response, Subparsers, add_command, add_flag_options, add_group
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.health.config import DISABLED_UNITS_DIRECTORY
@@ -21,27 +20,23 @@ from trivet.node.health.config import DISABLED_UNITS_DIRECTORY
 SYSTEMD_SECONDS = 60.0
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("units", help="enable or disable services at boot").add_subparsers(required=True)
-    disable = commands.add_parser("disable", help="temporarily disable services at boot")
+def add_commands(subparsers: Subparsers) -> None:
+    commands = add_group(subparsers, "units", "enable or disable services at boot")
+    disable = add_command(commands, "disable", run_disable, "temporarily disable services at boot")
     disable.add_argument("unit", nargs="+", type=service_name)
-    disable.add_argument("--owner", required=True, help="who disables them (recorded)")
-    disable.add_argument("--expires", required=True, type=float, metavar="SECONDS", help="time until they are enabled")
-    disable.set_defaults(run=run_disable)
-    enable = commands.add_parser("enable", help="enable services at boot again")
+    add_flag_options(disable, "who disables them", "time until they are enabled")
+    enable = add_command(commands, "enable", run_enable, "enable services at boot again")
     enable.add_argument("unit", nargs="+", type=service_name)
-    enable.set_defaults(run=run_enable)
 
 
 def service_name(text: str) -> str:
-    """Validate a service name, and strip ``.service``."""
     name = text.removesuffix(".service")
     if not re.fullmatch(r"[A-Za-z0-9@_-]+", name):
         raise argparse.ArgumentTypeError(f"{text!r} is not a valid service name")
     return name
 
 
-def run_disable(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+def run_disable(args: argparse.Namespace, _config: Config) -> Response:
     """Disable units and record the owner. Running units are not stopped."""
     if args.expires <= 0:
         raise AgentError("--expires needs a positive number of seconds")
@@ -52,7 +47,7 @@ def run_disable(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[st
     return {"disabled": disabled, "changed": changed}
 
 
-def run_enable(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+def run_enable(args: argparse.Namespace, _config: Config) -> Response:
     """Enable units and remove their flags. No unit is started."""
     had_flag = {unit: enable(unit) for unit in args.unit}
     return {"enabled": list(had_flag), "changed": any(had_flag.values())}

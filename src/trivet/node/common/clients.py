@@ -50,9 +50,7 @@ class ConnectionTracker:
         self._record(now)
 
     def update(self, connections: Iterable[ClientConnection], now: float) -> None:
-        self._present = {
-            item.number: item for item in connections if item.number in self._since and item.number in self._present
-        }
+        self._present = {item.number: item for item in connections if item.number in self._present}
         self._record(now)
 
     @property

@@ -47,9 +47,6 @@ def run_command(argv: list[str], seconds: float) -> subprocess.CompletedProcess[
 def transient(options: Sequence[str], program: str, *arguments: str) -> list[str]:
     """Build a ``systemd-run`` command that passes ``arguments`` to ``program`` unchanged.
 
-    Args:
-        options: Options for ``systemd-run``.
-
     Raises:
         AgentError: An argument exceeds the kernel's size limit.
     """

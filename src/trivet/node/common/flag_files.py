@@ -60,9 +60,8 @@ class FlagFiles:
         existing = self.get(name, now)
         since = existing.since if existing and existing.owner == owner else now
         flag = Flag(owner=owner, since=since, expires=now + seconds)
-        path = self.directory / name
         self.directory.mkdir(parents=True, exist_ok=True)
-        replace_file(path, json.dumps(asdict(flag)))
+        replace_file(self.directory / name, json.dumps(asdict(flag)))
         return flag
 
     def clear(self, name: str) -> bool:
@@ -73,10 +72,8 @@ class FlagFiles:
             return False
         return True
 
-    def expired(self) -> list[str]:
-        now = time.time()
-        return [name for name in self.names() if (flag := self.read(name)) and flag.expires <= now]
-
     def remove_expired(self) -> list[str]:
         """Remove the expired flags, and return their names."""
-        return [name for name in self.expired() if self.clear(name)]
+        now = time.time()
+        expired = [name for name in self.names() if (flag := self.read(name)) and flag.expires <= now]
+        return [name for name in expired if self.clear(name)]

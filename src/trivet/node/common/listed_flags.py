@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from typing import Any
 
 from trivet.node.common.flag_files import UNKNOWN_OWNER, FlagFiles
@@ -48,14 +48,6 @@ def list_flag_files(flags: FlagFiles, kind: str, description: str) -> list[Liste
     listed = []
     for name in flags.names():
         flag = flags.read(name)
-        listed.append(
-            ListedFlag(
-                kind=kind,
-                subject=name,
-                owner=flag.owner if flag else UNKNOWN_OWNER,
-                since=flag.since if flag else None,
-                expires=flag.expires if flag else None,
-                what=description.format(name),
-            )
-        )
+        recorded: dict[str, Any] = asdict(flag) if flag else {"owner": UNKNOWN_OWNER}
+        listed.append(ListedFlag(kind=kind, subject=name, what=description.format(name), **recorded))
     return listed

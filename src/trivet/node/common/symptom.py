@@ -97,7 +97,6 @@ class View:
 
 
 def stopped(view: View, service: str, units: tuple[str, ...]) -> Iterator[Symptom]:
-    """Yield a symptom for each unit that is inactive or failed."""
     for unit in units:
         if view.state(unit) in DOWN:
             reason = f"{unit} is not running (unit {view.state(unit)})"

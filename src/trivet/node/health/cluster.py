@@ -31,11 +31,11 @@ class Cluster:
 
     def members(self) -> Iterator[tuple[str, NodeFacts]]:
         """Yield the service nodes that responded, in order."""
-        yield from self._responding(self.expectation.nodes)
+        return self._responding(self.expectation.nodes)
 
     def machines(self) -> Iterator[tuple[str, NodeFacts]]:
         """Yield the service nodes that responded, then the web nodes."""
-        yield from self._responding(self.expectation.machines)
+        return self._responding(self.expectation.machines)
 
     def _responding(self, nodes: Iterable[ExpectedNode]) -> Iterator[tuple[str, NodeFacts]]:
         for node in nodes:
@@ -44,7 +44,6 @@ class Cluster:
                 yield node.name, facts
 
     def unreachable(self) -> dict[str, Unreachable]:
-        """Return the expected nodes that did not respond."""
         by_name = {
             node.name: self.facts.get(node.name, Unreachable("it was not queried"))
             for node in self.expectation.machines
@@ -52,18 +51,17 @@ class Cluster:
         return {name: facts for name, facts in by_name.items() if isinstance(facts, Unreachable)}
 
     def drain(self, service: str, node: str) -> Drain | None:
-        """Return a service's drain flag on a node, if any."""
         facts = self.facts.get(node)
         return facts.drained(service) if isinstance(facts, NodeFacts) else None
 
     def drained(self, service: str) -> frozenset[str]:
-        """Return the members on which the service is drained."""
         return frozenset(name for name, _ in self.members() if self.drain(service, name))
 
+    def _votes(self) -> Iterator[Vote]:
+        return (facts.host.vote for _, facts in self.members() if facts.host.vote)
+
     def lease_of(self, owner: str) -> Vote | None:
-        """Return one of the owner's lease votes, or None if no responding node has one."""
-        votes = (facts.host.vote for _, facts in self.members() if facts.host.vote)
-        return next((vote for vote in votes if vote.owner == owner), None)
+        return next((vote for vote in self._votes() if vote.owner == owner), None)
 
     def describe_flag(self, flag: Flag, effect: str) -> tuple[str, str | None]:
         """Describe a flag. Also return the cleanup command if the flag appears to be stale.
@@ -79,8 +77,7 @@ class Cluster:
             return f"{description}, whose run holds the lease for: {lease.purpose}", None
         if flag.expires is not None:
             description += f", until {format_utc(flag.expires)}"
-        votes = (facts.host.vote for _, facts in self.members() if facts.host.vote)
-        if other := next((vote for vote in votes if vote.mode == LeaseMode.HANDS_OFF), None):
+        if other := next((vote for vote in self._votes() if vote.mode == LeaseMode.HANDS_OFF), None):
             # A run that resumes a change takes over the previous run's flags.
             return f"{description}; {other.owner} holds the lease now, for: {other.purpose}", None
         return f"{description}; no run of that owner holds the lease", self.clean_command
@@ -101,7 +98,6 @@ class Cluster:
         return f"{self.expectation.shell_of(node)} {command}"
 
     def logs(self, node: str, unit: str) -> str:
-        """Return a shell command that shows a unit's recent log."""
         return self.on(node, f"journalctl -u {unit} -n 50 --no-pager")
 
     def unit(self, service: str, node: str, unit: str, state: str) -> Finding | None:
@@ -133,7 +129,6 @@ class Cluster:
 
 
 def format_utc(timestamp: float) -> str:
-    """Format epoch seconds as a UTC date and time."""
     return time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(timestamp))
 
 
@@ -144,8 +139,7 @@ class Rules:
     findings: Callable[[Cluster], Iterator[Finding]]
 
 
-def join_names(names: Iterator[str] | frozenset[str] | tuple[str, ...] | list[str]) -> str:
-    """Join names with commas, sorted and without duplicates."""
+def join_names(names: Iterable[str]) -> str:
     return ", ".join(sorted(set(names)))
 
 

@@ -7,9 +7,7 @@ import types
 import typing
 from collections.abc import Mapping
 from dataclasses import fields, is_dataclass
-from typing import Any, TypeVar, Union
-
-_Facts = TypeVar("_Facts")
+from typing import Any, Union
 
 
 def decode(kind: Any, value: Any) -> Any:
@@ -20,7 +18,9 @@ def decode(kind: Any, value: Any) -> Any:
     """
     origin = typing.get_origin(kind)
     if is_dataclass(kind) and isinstance(kind, type):
-        return _decode_dataclass(kind, value)
+        data, hints = _check_type(dict, value), typing.get_type_hints(kind)
+        known = {item.name for item in fields(kind) if item.init}
+        return kind(**{name: decode(hints[name], data[name]) for name in known & data.keys()})
     if origin in (Union, types.UnionType):
         inner = [option for option in typing.get_args(kind) if option is not type(None)]
         return None if value is None else decode(inner[0], value)
@@ -31,13 +31,6 @@ def decode(kind: Any, value: Any) -> Any:
     if kind is float:
         return float(_check_type((int, float), value))
     return _check_type(kind, value)
-
-
-def _decode_dataclass(kind: type[_Facts], value: Any) -> _Facts:
-    data = _check_type(dict, value)
-    hints = typing.get_type_hints(kind)
-    known = {item.name for item in fields(kind) if item.init}  # type: ignore[arg-type]
-    return kind(**{name: decode(hints[name], data[name]) for name in known & data.keys()})
 
 
 def _decode_tuple(arguments: tuple[Any, ...], value: Any) -> tuple[Any, ...]:

@@ -86,7 +86,6 @@ class DesiredState:
         return {item.name: item.shell for item in self.machines}[node] or f"ssh {self.address_of(node)}"
 
     def node_at(self, name_or_address: str) -> str | None:
-        """Return the name of the service node with this name or address, or None."""
         matches = (item.name for item in self.nodes if name_or_address in (item.name, item.address))
         return next(matches, None)
 

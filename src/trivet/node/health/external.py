@@ -14,11 +14,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from trivet.node.health.http import Response, exchange
+from trivet.node.health.http import MAX_RESPONSE_BYTES, Response, exchange
 
 CALL_SECONDS = 3.0
 """The timeout of a single call."""
-_MAX_RESPONSE_BYTES = 4 * 1024 * 1024
 
 
 class NoAnswer(RuntimeError):
@@ -42,7 +41,6 @@ class Deadline:
         self._units_lock = threading.Lock()
 
     def left(self) -> float:
-        """Return the remaining seconds, at least zero."""
         return max(0.0, self._end - time.monotonic())
 
     def call(self) -> float:
@@ -62,8 +60,6 @@ class Deadline:
 
 @dataclass(frozen=True)
 class Output:
-    """A command's exit code and output."""
-
     code: int
     stdout: str
     stderr: str
@@ -173,7 +169,7 @@ def unix_request(path: Path, request: str, deadline: Deadline) -> str:
             connection.sendall(request.encode())
             while chunk := connection.recv(65536):
                 response += chunk
-                if len(response) > _MAX_RESPONSE_BYTES:
+                if len(response) > MAX_RESPONSE_BYTES:
                     raise NoAnswer(f"{path}: the response is too large")
                 connection.settimeout(deadline.call())
     except (ConnectionRefusedError, FileNotFoundError) as error:

@@ -30,8 +30,6 @@ class Flag:
 
 @dataclass(frozen=True, kw_only=True)
 class ServiceFacts:
-    """Base class for the facts of a service."""
-
     NAME: ClassVar[str] = ""
     """The key under which a node reports these facts. Empty for nested facts."""
 
@@ -50,8 +48,6 @@ class Disk:
 
 @dataclass(frozen=True, kw_only=True)
 class Drain(Flag):
-    """A drain flag."""
-
     reason: str = ""
 
 
@@ -95,8 +91,6 @@ class Vote(Flag):
 
 @dataclass(frozen=True, kw_only=True)
 class HostFacts(ServiceFacts):
-    """Facts about the machine itself."""
-
     NAME = "host"
 
     hostname: str = ""

@@ -20,5 +20,4 @@ def parse_flag(content: Any) -> Flag:
 
 
 def parse_timestamp(value: Any) -> float | None:
-    """Return the value as epoch seconds, or None if it is not a number."""
     return float(value) if isinstance(value, int | float) and not isinstance(value, bool) else None

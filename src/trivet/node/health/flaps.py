@@ -30,8 +30,7 @@ class Flap:
 
 def flapping(host: HostFacts) -> dict[str, Flap]:
     """Return the units in a restart loop, by name. Stopped units are excluded: they are reported as down."""
-    candidates = ((unit, _flap(host, unit)) for unit in host.falls)
-    return {unit: flap for unit, flap in candidates if flap is not None}
+    return {unit: flap for unit in host.falls if (flap := _flap(host, unit))}
 
 
 def _flap(host: HostFacts, unit: str) -> Flap | None:

@@ -49,18 +49,14 @@ def collect_node(config: NodeConfig | Mapping[str, Any], collectors: Collectors 
     results = run_parallel(calls, deadline.left() + ASSEMBLY_SECONDS)
     gathered = {name: asdict(facts_or_error(results[name], kind)) for name, (_, kind) in wanted.items()}
     seconds = round(time.monotonic() - started, 3)
-    identity = asdict(_identity(node))
-    return {"node": node.name, "address": node.address, "seconds": seconds, "identity": identity, **gathered}
-
-
-def _identity(node: NodeConfig) -> IdentityFacts:
-    return IdentityFacts(
+    identity = IdentityFacts(
         environment=node.environment,
         node_id=node.node_id,
         address=node.address,
         gateways=node.gateways,
         settings=immutable_settings(settings_of(node.terms)),
     )
+    return {"node": node.name, "address": node.address, "seconds": seconds, "identity": asdict(identity), **gathered}
 
 
 def facts_or_error(result: ServiceFacts | NoAnswer, kind: type[ServiceFacts]) -> ServiceFacts:

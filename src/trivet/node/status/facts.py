@@ -7,14 +7,11 @@ from collections.abc import Mapping
 from typing import Any
 
 from trivet.node.health.decode import decode
-from trivet.node.health.facts import Facts, HostFacts, IdentityFacts, NodeFacts, ServiceFacts, by_name
+from trivet.node.health.facts import NOT_COLLECTED, Facts, HostFacts, IdentityFacts, NodeFacts, ServiceFacts, by_name
 from trivet.node.services.parts import parts
 
 KINDS = {kind.NAME: kind for kind in parts("facts", type).values() if issubclass(kind, ServiceFacts)}
 """The facts class of each service, by the name under which nodes report it."""
-
-
-EMPTY_FACTS = NodeFacts(node="")
 
 
 def facts_from_dict(
@@ -35,17 +32,19 @@ def facts_from_dict(
         node=data["node"],
         address=str(data.get("address", "")),
         seconds=float(seconds) if isinstance(seconds, int | float) else 0.0,
-        services=by_name(*(_read(kind, data[name]) for name, kind in KINDS.items() if name in data)),
-        host=_read(HostFacts, data["host"]) if "host" in data else EMPTY_FACTS.host,
-        identity=_read(IdentityFacts, data["identity"]) if "identity" in data else EMPTY_FACTS.identity,
+        services=by_name(*(_read(kind, data) for name, kind in KINDS.items() if name in data)),
+        host=_read(HostFacts, data),
+        identity=_read(IdentityFacts, data),
         asked_at=asked_at,
         answered_at=answered_at,
     )
 
 
-def _read(kind: type[Facts], value: Any) -> Facts:
+def _read(kind: type[Facts], data: Mapping[str, Any]) -> Facts:
+    if kind.NAME not in data:
+        return kind(error=NOT_COLLECTED)
     try:
-        facts: Facts = decode(kind, value)
+        facts: Facts = decode(kind, data[kind.NAME])
     except (TypeError, ValueError) as error:
         return kind(error=f"invalid facts: {error}")
     return facts
