@@ -5,15 +5,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.service_spec import Place, ServiceSpec, Switch
+from trivet.node.specs.service_spec import Place, ServiceSpec, optional_service
 
-ENABLED = Switch(
-    name="acme_enabled",
-    default=False,
-    what="whether the nodes order and renew their certificate",
-    setting=True,
-    changeable=True,
-)
+ENABLED = optional_service("acme_enabled", "whether the nodes order and renew their certificate")
 SETTINGS_FILE = Place(
     name="acme_settings_file",
     default=Path("/etc/trivet/acme.json"),

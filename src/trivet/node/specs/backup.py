@@ -5,15 +5,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.service_spec import Name, Place, ServiceSpec, Switch
+from trivet.node.specs.service_spec import Name, Place, ServiceSpec, optional_service
 
-ENABLED = Switch(
-    name="backup_enabled",
-    default=False,
-    what="whether the environment is backed up",
-    setting=True,
-    changeable=True,
-)
+ENABLED = optional_service("backup_enabled", "whether the environment is backed up")
 SETTINGS_FILE = Place(
     name="backup_settings_file", default=Path("/etc/trivet/backup.json"), what="backup repository and schedule"
 )

@@ -5,15 +5,20 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.service_spec import Backend, Listen, Name, Peer, Place, Port, ServiceSpec, Switch, Unit
-
-ENABLED = Switch(
-    name="cache_enabled",
-    default=False,
-    what="whether the environment has a page cache",
-    setting=True,
-    changeable=True,
+from trivet.node.specs.service_spec import (
+    Backend,
+    Listen,
+    Name,
+    Peer,
+    Place,
+    Port,
+    ServiceSpec,
+    Unit,
+    local_port,
+    optional_service,
 )
+
+ENABLED = optional_service("cache_enabled", "whether the environment has a page cache")
 PORT = Port(
     name="cache_port",
     default=6081,
@@ -21,13 +26,9 @@ PORT = Port(
     listens=(Listen.NODE, Listen.LOCAL),
     peers=(Peer.NODE,),
 )
-ADMIN_PORT = Port(name="cache_admin_port", default=6082, what="Varnish: `varnishadm`", listens=(Listen.LOCAL,))
-ORIGIN_PORT = Port(
-    name="cache_origin_port", default=8079, what="HAProxy → web servers, for Varnish", listens=(Listen.LOCAL,)
-)
-PURGE_PORT = Port(
-    name="cache_purge_port", default=9703, what="HAProxy → a purge relay, for the application", listens=(Listen.LOCAL,)
-)
+ADMIN_PORT = local_port("cache_admin_port", 6082, "Varnish: `varnishadm`")
+ORIGIN_PORT = local_port("cache_origin_port", 8079, "HAProxy → web servers, for Varnish")
+PURGE_PORT = local_port("cache_purge_port", 9703, "HAProxy → a purge relay, for the application")
 RELAY_PORT = Port(
     name="cache_relay_port", default=9704, what="purge relay", listens=(Listen.NODE,), peers=(Peer.NODE, Peer.CLIENT)
 )

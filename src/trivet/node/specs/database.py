@@ -7,7 +7,18 @@ from pathlib import Path
 
 from trivet.node.specs.debian import DEFAULT, by_release
 from trivet.node.specs.host import DEBIAN_RELEASE
-from trivet.node.specs.service_spec import Backend, Listen, NameBy, Peer, Place, Port, ServiceSpec, Unit
+from trivet.node.specs.service_spec import (
+    Backend,
+    Listen,
+    NameBy,
+    Peer,
+    Place,
+    Port,
+    ServiceSpec,
+    Unit,
+    local_port,
+    member_port,
+)
 
 SERIES = NameBy(
     name="database_series",
@@ -35,20 +46,8 @@ REPLICATION_PORT = Port(
     peers=(Peer.NODE,),
     protocols=("tcp", "udp"),
 )
-IST_PORT = Port(
-    name="galera_ist_port",
-    default=4568,
-    what="Galera: incremental state transfer",
-    listens=(Listen.NODE,),
-    peers=(Peer.NODE,),
-)
-SST_PORT = Port(
-    name="galera_sst_port",
-    default=4444,
-    what="Galera: full state transfer (SST)",
-    listens=(Listen.NODE,),
-    peers=(Peer.NODE,),
-)
+IST_PORT = member_port("galera_ist_port", 4568, "Galera: incremental state transfer")
+SST_PORT = member_port("galera_sst_port", 4444, "Galera: full state transfer (SST)")
 DATA_DIRECTORY = Place(name="database_directory", default=Path("/var/lib/mysql"), what="MariaDB's data")
 SOCKET = Place(name="database_socket", default=Path("/run/mysqld/mysqld.sock"), what="MariaDB's socket")
 POSITION_FILE = Place(
@@ -80,17 +79,15 @@ WRITER = Backend(
     asks="database",
     chooses="the server in the stick table (one entry, key 1, shared by the peers section `trivet`), until it goes "
     "down",
-    local=Port(name="database_writer_port", default=3306, what="HAProxy → database writer", listens=(Listen.LOCAL,)),
-    hold=Port(
-        name="database_writer_hold_port", default=3305, what="agent: hold port of the writer", listens=(Listen.LOCAL,)
-    ),
+    local=local_port("database_writer_port", 3306, "HAProxy → database writer"),
+    hold=local_port("database_writer_hold_port", 3305, "agent: hold port of the writer"),
 )
 READER = Backend(
     name="db_reader",
     servers=PORT,
     asks="database",
     chooses="the next node after the writer that is up and not drained; otherwise any node that is up",
-    local=Port(name="database_reader_port", default=3304, what="HAProxy → database reader", listens=(Listen.LOCAL,)),
+    local=local_port("database_reader_port", 3304, "HAProxy → database reader"),
 )
 
 SPEC = ServiceSpec(

@@ -85,12 +85,10 @@ DEFAULT = TRIXIE
 
 
 def release_of_version(version: str) -> Release | None:
-    """Return the release with this version number, or None if it is unsupported."""
     return release_where(lambda release: release.version == version)
 
 
 def by_release(get_value: Callable[[Release], str]) -> dict[str, str]:
-    """Map each release's codename to one of its properties."""
     return {name: get_value(release) for name, release in RELEASES.items()}
 
 

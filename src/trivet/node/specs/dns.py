@@ -5,16 +5,20 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.service_spec import Listen, Name, Peer, Place, Port, ServiceSpec, Switch, Unit
+from trivet.node.specs.service_spec import (
+    Listen,
+    Name,
+    Peer,
+    Place,
+    Port,
+    ServiceSpec,
+    Unit,
+    member_port,
+    optional_service,
+)
 
 GDNSD, RFC2136, COMMAND = "gdnsd", "rfc2136", "command"
-ENABLED = Switch(
-    name="dns_enabled",
-    default=False,
-    what="whether the nodes publish their healthy addresses in DNS",
-    setting=True,
-    changeable=True,
-)
+ENABLED = optional_service("dns_enabled", "whether the nodes publish their healthy addresses in DNS")
 PUBLISHER = Name(
     name="dns_publisher",
     default=GDNSD,
@@ -33,13 +37,7 @@ PORT = Port(
     protocols=("tcp", "udp"),
     only=(PUBLISHER, GDNSD),
 )
-WATCHER_PORT = Port(
-    name="dns_watcher_port",
-    default=9705,
-    what="address watcher: signed report",
-    listens=(Listen.NODE,),
-    peers=(Peer.NODE,),
-)
+WATCHER_PORT = member_port("dns_watcher_port", 9705, "address watcher: signed report")
 SETTINGS_FILE = Place(
     name="dns_settings_file",
     default=Path("/etc/trivet/dns.json"),

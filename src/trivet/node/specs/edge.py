@@ -5,14 +5,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.service_spec import Name, Place, ServiceSpec, Switch
+from trivet.node.specs.service_spec import Name, Place, ServiceSpec, optional_service
 
-ENABLED = Switch(
-    name="edge_enabled",
-    default=False,
-    what="whether the nodes accept connections from the machines in the group `trivet_edge`",
-    setting=True,
-    changeable=True,
+ENABLED = optional_service(
+    "edge_enabled", "whether the nodes accept connections from the machines in the group `trivet_edge`"
 )
 LINK_FILE = Place(
     name="edge_link_file",

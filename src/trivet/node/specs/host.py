@@ -6,7 +6,19 @@ from __future__ import annotations
 from pathlib import Path
 
 from trivet.node.specs.debian import DEFAULT, RELEASES, by_release
-from trivet.node.specs.service_spec import Listen, Machines, Name, NameBy, Peer, Place, Port, ServiceSpec, Unit
+from trivet.node.specs.service_spec import (
+    Listen,
+    Machines,
+    Name,
+    NameBy,
+    Peer,
+    Place,
+    Port,
+    ServiceSpec,
+    Unit,
+    local_port,
+    member_port,
+)
 
 DEBIAN_RELEASE = Name(
     name="base_debian_release",
@@ -37,18 +49,11 @@ AGENT_PORT = Port(
     listens=(Listen.NODE, Listen.LOCAL),
     peers=(Peer.NODE, Peer.CLIENT, Peer.WEB),
 )
-AGENT_CHANNEL_PORT = Port(
-    name="agent_channel_port",
-    default=9701,
-    what="healer: signed requests from other healers",
-    listens=(Listen.NODE,),
-    peers=(Peer.NODE,),
-)
-MAIL_PORT = Port(
-    name="mail_port",
-    default=25,
-    what="Postfix, if a relay is configured: accepts the application's mail, and queues it while the relay is down",
-    listens=(Listen.LOCAL,),
+AGENT_CHANNEL_PORT = member_port("agent_channel_port", 9701, "healer: signed requests from other healers")
+MAIL_PORT = local_port(
+    "mail_port",
+    25,
+    "Postfix, if a relay is configured: accepts the application's mail, and queues it while the relay is down",
 )
 
 NODE_FILE = Place(

@@ -21,7 +21,6 @@ TAILWIND = "app/design/frontend/*/*/web/tailwind/package.json"
 
 
 def hook_calls(hook: str, command: str) -> bool:
-    """Return whether a hook calls ``trivet-magento COMMAND``."""
     return re.search(rf"^[^#\n]*(?<![\w.-]){PROGRAM}[ \t]+{command}(?![\w-])", hook, re.MULTILINE) is not None
 
 

@@ -3,15 +3,9 @@
 
 from __future__ import annotations
 
-from trivet.node.specs.service_spec import Listen, Machines, Name, Peer, Port, ServiceSpec, Switch, Unit
+from trivet.node.specs.service_spec import Listen, Machines, Name, Peer, Port, ServiceSpec, Unit, optional_service
 
-ENABLED = Switch(
-    name="mesh_enabled",
-    default=False,
-    what="whether all traffic between the nodes is encrypted",
-    setting=True,
-    changeable=True,
-)
+ENABLED = optional_service("mesh_enabled", "whether all traffic between the nodes is encrypted")
 PORT = Port(
     name="mesh_port",
     default=51820,

@@ -5,15 +5,19 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.service_spec import Listen, Machines, Name, Peer, Place, Port, ServiceSpec, Switch, Unit
-
-ENABLED = Switch(
-    name="metrics_enabled",
-    default=False,
-    what="whether the nodes record metrics, transactions, profiles and errors",
-    setting=True,
-    changeable=True,
+from trivet.node.specs.service_spec import (
+    Listen,
+    Machines,
+    Name,
+    Peer,
+    Place,
+    Port,
+    ServiceSpec,
+    Unit,
+    optional_service,
 )
+
+ENABLED = optional_service("metrics_enabled", "whether the nodes record metrics, transactions, profiles and errors")
 PORT = Port(
     name="metrics_port",
     default=8428,

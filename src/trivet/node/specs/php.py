@@ -8,7 +8,7 @@ from enum import StrEnum
 
 from trivet.node.specs.debian import BOOKWORM, TRIXIE, release_where
 
-MAGENTO_EXTENSIONS = (*("bcmath", "curl", "gd", "intl", "mbstring", "mysql", "opcache", "redis", "soap", "xml", "zip"),)
+MAGENTO_EXTENSIONS = ("bcmath", "curl", "gd", "intl", "mbstring", "mysql", "opcache", "redis", "soap", "xml", "zip")
 """Packages with the extensions that every release has."""
 WITH_INTERPRETER = ("common", "readline")
 """Packages that the interpreter's own package depends on."""

@@ -5,15 +5,21 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.service_spec import Backend, Listen, Name, Peer, Place, Port, ServiceSpec, Switch, Unit
-
-ENABLED = Switch(
-    name="rabbitmq_enabled",
-    default=False,
-    what="whether the environment has RabbitMQ",
-    setting=True,
-    changeable=True,
+from trivet.node.specs.service_spec import (
+    Backend,
+    Listen,
+    Name,
+    Peer,
+    Place,
+    Port,
+    ServiceSpec,
+    Unit,
+    local_port,
+    member_port,
+    optional_service,
 )
+
+ENABLED = optional_service("rabbitmq_enabled", "whether the environment has RabbitMQ")
 PORT = Port(
     name="rabbitmq_port",
     default=5672,
@@ -22,13 +28,7 @@ PORT = Port(
     listens=(Listen.NODE,),
     peers=(Peer.NODE, Peer.CLIENT),
 )
-DISTRIBUTION_PORT = Port(
-    name="rabbitmq_distribution_port",
-    default=25672,
-    what="RabbitMQ: traffic between the brokers",
-    listens=(Listen.NODE,),
-    peers=(Peer.NODE,),
-)
+DISTRIBUTION_PORT = member_port("rabbitmq_distribution_port", 25672, "RabbitMQ: traffic between the brokers")
 EPMD_PORT = Port(
     name="rabbitmq_epmd_port",
     default=4369,
@@ -49,7 +49,7 @@ BROKER = Backend(
     servers=PORT,
     asks="rabbitmq",
     chooses="least connections",
-    local=Port(name="rabbitmq_local_port", default=5672, what="HAProxy → RabbitMQ", listens=(Listen.LOCAL,)),
+    local=local_port("rabbitmq_local_port", 5672, "HAProxy → RabbitMQ"),
 )
 
 SPEC = ServiceSpec(

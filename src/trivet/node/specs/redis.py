@@ -7,7 +7,18 @@ from pathlib import Path
 
 from trivet.node.specs.debian import DEFAULT, by_release
 from trivet.node.specs.host import DEBIAN_RELEASE
-from trivet.node.specs.service_spec import Backend, Listen, Machines, NameBy, Peer, Place, Port, ServiceSpec, Unit
+from trivet.node.specs.service_spec import (
+    Backend,
+    Listen,
+    Machines,
+    NameBy,
+    Peer,
+    Place,
+    Port,
+    ServiceSpec,
+    Unit,
+    local_port,
+)
 
 CACHE_PORT = Port(
     name="redis_cache_port",
@@ -70,18 +81,8 @@ def _primary(instance: str, servers: Port, local: int, hold: int) -> Backend:
         servers=servers,
         asks=PRIMARY_ROLE,
         chooses="the server whose `INFO replication` shows `role:master` (and, with three nodes, at least one replica)",
-        local=Port(
-            name=f"redis_{instance}_primary_port",
-            default=local,
-            what=f"HAProxy → Redis {instance} primary",
-            listens=(Listen.LOCAL,),
-        ),
-        hold=Port(
-            name=f"redis_{instance}_primary_hold_port",
-            default=hold,
-            what=f"agent: hold port of the {instance} primary",
-            listens=(Listen.LOCAL,),
-        ),
+        local=local_port(f"redis_{instance}_primary_port", local, f"HAProxy → Redis {instance} primary"),
+        hold=local_port(f"redis_{instance}_primary_hold_port", hold, f"agent: hold port of the {instance} primary"),
     )
 
 
@@ -91,12 +92,7 @@ def _replica(instance: str, servers: Port, local: int) -> Backend:
         servers=servers,
         asks="redis",
         chooses="servers with `master_link_status:up`, or the primary if there are none",
-        local=Port(
-            name=f"redis_{instance}_replica_port",
-            default=local,
-            what=f"HAProxy → Redis {instance} replica",
-            listens=(Listen.LOCAL,),
-        ),
+        local=local_port(f"redis_{instance}_replica_port", local, f"HAProxy → Redis {instance} replica"),
     )
 
 

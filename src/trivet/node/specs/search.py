@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from trivet.node.specs.debian import DEFAULT, by_release
 from trivet.node.specs.host import DEBIAN_RELEASE
-from trivet.node.specs.service_spec import Backend, Listen, Name, NameBy, Peer, Port, ServiceSpec, Unit
+from trivet.node.specs.service_spec import Backend, Listen, Name, NameBy, Peer, Port, ServiceSpec, Unit, local_port
 
 HTTP_PORT = Port(
     name="search_http_port",
@@ -72,7 +72,7 @@ SPEC = ServiceSpec(
             servers=HTTP_PORT,
             asks="search",
             chooses="least connections",
-            local=Port(name="search_local_port", default=9200, what="HAProxy → search", listens=(Listen.LOCAL,)),
+            local=local_port("search_local_port", 9200, "HAProxy → search"),
         ),
     ),
     drainable=True,

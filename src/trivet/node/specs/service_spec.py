@@ -102,11 +102,7 @@ class Port(SpecValue[int]):
     only: tuple[Name, str] | None = None
 
     def read(self, value: object) -> int:
-        if isinstance(value, str) and value.isdecimal():
-            value = int(value)
-        if isinstance(value, bool) or not isinstance(value, int) or not 1 <= value <= 65535:
-            raise ValueError(f"{self.name} is {value!r}; it must be a port from 1 to 65535")
-        return value
+        return _read_integer(self.name, value, "a port from 1 to 65535", 1, 65535)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -177,11 +173,7 @@ class Days(SpecValue[int]):
     """A duration in whole days."""
 
     def read(self, value: object) -> int:
-        if isinstance(value, str) and value.isdecimal():
-            value = int(value)
-        if isinstance(value, bool) or not isinstance(value, int) or value < 0:
-            raise ValueError(f"{self.name} is {value!r}; it must be a number of days")
-        return value
+        return _read_integer(self.name, value, "a number of days", 0)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -189,11 +181,30 @@ class Limit(SpecValue[int]):
     """A size, a timeout or a count. Its name includes the unit."""
 
     def read(self, value: object) -> int:
-        if isinstance(value, str) and value.isdecimal():
-            value = int(value)
-        if isinstance(value, bool) or not isinstance(value, int) or value < 1:
-            raise ValueError(f"{self.name} is {value!r}; it must be a positive integer")
-        return value
+        return _read_integer(self.name, value, "a positive integer", 1)
+
+
+def _read_integer(name: str, value: object, expected: str, minimum: int, maximum: float = float("inf")) -> int:
+    if isinstance(value, str) and value.isdecimal():
+        value = int(value)
+    if isinstance(value, bool) or not isinstance(value, int) or not minimum <= value <= maximum:
+        raise ValueError(f"{name} is {value!r}; it must be {expected}")
+    return value
+
+
+def optional_service(name: str, what: str) -> Switch:
+    """Declare the setting that enables a service. It is off by default, and may change at any time."""
+    return Switch(name=name, default=False, what=what, setting=True, changeable=True)
+
+
+def local_port(name: str, number: int, what: str) -> Port:
+    """Declare a fixed port on 127.0.0.1."""
+    return Port(name=name, default=number, what=what, listens=(Listen.LOCAL,))
+
+
+def member_port(name: str, number: int, what: str) -> Port:
+    """Declare a fixed port that only the other service nodes may connect to."""
+    return Port(name=name, default=number, what=what, listens=(Listen.NODE,), peers=(Peer.NODE,))
 
 
 FIRST_EPHEMERAL_PORT = 32768

@@ -5,11 +5,20 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.specs.service_spec import Backend, Listen, Name, Peer, Place, Port, ServiceSpec, Switch, Unit
-
-ENABLED = Switch(
-    name="solr_enabled", default=False, what="whether the environment has Solr", setting=True, changeable=True
+from trivet.node.specs.service_spec import (
+    Backend,
+    Listen,
+    Name,
+    Peer,
+    Place,
+    Port,
+    ServiceSpec,
+    Unit,
+    local_port,
+    optional_service,
 )
+
+ENABLED = optional_service("solr_enabled", "whether the environment has Solr")
 VERSION = Name(
     name="solr_version",
     default="9.10.1",
@@ -33,7 +42,7 @@ READY_PORT = Port(
     listens=(Listen.NODE,),
     peers=(Peer.NODE, Peer.CLIENT),
 )
-LOCAL_PORT = Port(name="solr_local_port", default=8983, what="HAProxy → Solr", listens=(Listen.LOCAL,))
+LOCAL_PORT = local_port("solr_local_port", 8983, "HAProxy → Solr")
 PROGRAMS = Place(
     name="solr_programs_directory", default=Path("/opt/trivet-solr"), what="one directory per Solr version"
 )
@@ -75,7 +84,7 @@ BACKEND = Backend(
     asks="solr_active",
     chooses="the active server",
     local=LOCAL_PORT,
-    hold=Port(name="solr_hold_port", default=9707, what="agent: holds requests to Solr", listens=(Listen.LOCAL,)),
+    hold=local_port("solr_hold_port", 9707, "agent: holds requests to Solr"),
     hold_limit_seconds=120.0,
 )
 

@@ -7,7 +7,18 @@ import re
 
 from trivet.node.specs.debian import DEFAULT, by_release
 from trivet.node.specs.host import DEBIAN_RELEASE
-from trivet.node.specs.service_spec import Backend, Limit, Listen, Machines, NameBy, Peer, Port, ServiceSpec, Unit
+from trivet.node.specs.service_spec import (
+    Backend,
+    Limit,
+    Listen,
+    Machines,
+    NameBy,
+    Peer,
+    Port,
+    ServiceSpec,
+    Unit,
+    local_port,
+)
 
 NGINX_PORT = Port(
     name="nginx_port",
@@ -72,9 +83,7 @@ SPEC = ServiceSpec(
             servers=NGINX_PORT,
             asks="web",
             chooses="least connections, among servers whose health page returns 200",
-            hold=Port(
-                name="web_hold_port", default=9702, what="agent: hold port of the web servers", listens=(Listen.LOCAL,)
-            ),
+            hold=local_port("web_hold_port", 9702, "agent: hold port of the web servers"),
             # A deploy that changes the schema holds requests until its hook has finished.
             hold_limit_seconds=float(HOLD_SECONDS.default),
             held_by_run=True,
