@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Mapping
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from typing import Protocol
 
@@ -50,7 +51,7 @@ class Dependencies:
     Attributes:
         ground: injects the faults.
         homes: the home node of each probe URL.
-        eyes: creates an observer.
+        eyes: observes the lab while the context is open.
         load: creates the load for a scenario, given its name.
         record: stores the active fault, so that it can be reverted after a killed run.
         come_home: moves gateway addresses back to their home nodes, so that a node's fault also affects its address.
@@ -58,7 +59,7 @@ class Dependencies:
 
     ground: FaultInjector
     homes: Mapping[str, str]
-    eyes: Callable[[], Observer]
+    eyes: Callable[[], AbstractContextManager[Observer]]
     load: Callable[[str], Load]
     record: FaultRecord
     come_home: Callable[[], None] = lambda: None

@@ -11,7 +11,7 @@ from typing import Any
 
 from trivet.containers import instances
 from trivet.containers.machine import POOL
-from trivet.containers.shell import run, run_unchecked
+from trivet.containers.shell import run, succeeds
 from trivet.errors import GridError
 from trivet.machines.lab import LabState, chaos_table
 from trivet.node.specs.host import HEAL_MEMORY_FILE
@@ -38,24 +38,10 @@ class LabFaultInjector:
     """Implements :class:`trivet.chaos.scenario.FaultInjector` for a lab on this machine."""
 
     def __init__(self, state: LabState, terms: SettingValues) -> None:
-        self._state = state
-        self._terms = terms
-
-    @property
-    def nodes(self) -> tuple[str, ...]:
-        return tuple(node.name for node in sorted(self._state.nodes, key=lambda node: node.node_id))
-
-    @property
-    def terms(self) -> SettingValues:
-        return self._terms
-
-    @property
-    def table(self) -> str:
-        return chaos_table(self._state.name)
-
-    @property
-    def bridge(self) -> str:
-        return self._state.bridge
+        self.nodes = tuple(node.name for node in sorted(state.nodes, key=lambda node: node.node_id))
+        self.terms = terms
+        self.table = chaos_table(state.name)
+        self.bridge = state.bridge
 
     def on(self, node: str, script: str, *, seconds: float = 60.0) -> str:
         return run(["incus", "exec", node, "--", "sh", "-c", script], timeout=seconds, own_session=True)
@@ -64,7 +50,7 @@ class LabFaultInjector:
         return run(command, stdin=stdin, timeout=30, own_session=True)
 
     def allowed(self, command: Sequence[str]) -> bool:
-        return run_unchecked(command, timeout=30, own_session=True).returncode == 0
+        return succeeds(command, timeout=30, own_session=True)
 
     def agents_forget(self) -> None:
         _in_parallel(lambda node: self.on(node, RESET_HEAL_MEMORY), self.nodes)

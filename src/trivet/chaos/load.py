@@ -79,7 +79,6 @@ class ProbeLoad:
 
 
 def read_order_times(events: Path) -> list[float]:
-    """Read the scheduled times of acknowledged orders from a probe's event file."""
     with events.open("rb") as lines:
         rows = [json.loads(line) for line in lines if line.startswith(b'{"event":"order"') and line.endswith(b"\n")]
     return [float(row["at"]) for row in rows]

@@ -13,7 +13,6 @@ import subprocess
 import threading
 import time
 from pathlib import Path
-from types import TracebackType
 from typing import Protocol, Self
 
 from trivet.chaos import watcher
@@ -36,13 +35,7 @@ JOIN_SECONDS = 25.0
 
 
 class Observer(Protocol):
-    """A context manager that observes the lab while it is open."""
-
-    def __enter__(self) -> Self: ...
-
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None: ...
+    """What has been observed of the lab."""
 
     def health_samples(self) -> list[HealthSample]:
         """Return the health samples so far, oldest first."""
@@ -73,9 +66,7 @@ class LabObserver:
             thread.start()
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def __exit__(self, *_exception: object) -> None:
         self._ended.set()
         for process in list(self._watchers.values()):
             _close(process)

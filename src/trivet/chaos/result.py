@@ -3,8 +3,9 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from itertools import pairwise
 from typing import Any, Self
 
@@ -106,13 +107,8 @@ class ScenarioResult:
         return cls(**values)
 
 
-def skipped_result(scenario: Scenario, at: str, reason: str) -> ScenarioResult:
-    return ScenarioResult(scenario.name, scenario.group, scenario.sentence, str(scenario.goal), at, skipped=reason)
-
-
-def no_effect_result(scenario: Scenario, at: str, reason: str) -> ScenarioResult:
-    """Return the failed result of a scenario in which the injection had no effect."""
-    return ScenarioResult(scenario.name, scenario.group, scenario.sentence, str(scenario.goal), at, missed=(reason,))
+def empty_result(scenario: Scenario, at: str) -> ScenarioResult:
+    return ScenarioResult(scenario.name, scenario.group, scenario.sentence, str(scenario.goal), at)
 
 
 def build_result(
@@ -126,18 +122,13 @@ def build_result(
     *,
     still_unhealthy: bool = False,
 ) -> ScenarioResult:
-    """Return the result of a scenario that ran."""
     needs_operator = recovered is None
-    return ScenarioResult(
-        scenario.name,
-        scenario.group,
-        scenario.sentence,
-        str(scenario.goal),
-        at,
+    return replace(
+        empty_result(scenario, at),
         struck=tuple(target_nodes),
-        detected_after=_round_to_tenths(detected.seconds if detected else None),
+        detected_after=round(detected.seconds, 1) if detected else None,
         detected_by=detected.by if detected else None,
-        recovered_after=_round_to_tenths(recovered.seconds if recovered else None),
+        recovered_after=round(recovered.seconds, 1) if recovered else None,
         alone=recovered is not None and recovered.alone,
         customers=impact,
         human_needed=needs_operator,
@@ -160,20 +151,19 @@ def measure_impact(
     marks = {mark.phase: mark.at for mark in report.marks}
     other_gaps = [gap.seconds for url, gap in report.gateway_gaps.items() if homes[url] not in target_nodes]
     target_gaps = [gap.seconds for url, gap in report.gateway_gaps.items() if homes[url] in target_nodes]
-    writes, reads = 0, 0
-    kinds: dict[str, int] = {}
+    writes = 0
+    kinds: Counter[str] = Counter()
     for request, figures in report.kinds.items():
         failed = {kind: count for kind, count in figures.failures_by_kind.items() if kind not in ORDER_FAILURES}
         writes += sum(failed.values()) if request in report.contract.writes else 0
-        reads += 0 if request in report.contract.writes else sum(failed.values())
-        kinds = {kind: kinds.get(kind, 0) + failed.get(kind, 0) for kind in {**kinds, **failed}}
+        kinds.update(failed)
     order_report = report.orders
     return ClientImpact(
         requests=report.total.requests,
         failed_before=report.phases["before"].failures,
-        failed_reads=reads,
+        failed_reads=kinds.total() - writes,
         failed_writes=writes,
-        failures_by_kind=kinds,
+        failures_by_kind=dict(kinds),
         longest_gap=report.longest_gap.seconds,
         other_gap=max(other_gaps, default=None),
         home_gap=target_gaps[0] if len(target_gaps) == 1 else None,
@@ -186,7 +176,6 @@ def measure_impact(
 
 
 def goal_violations(goal: Goal, impact: ClientImpact) -> tuple[str, ...]:
-    """List the ways in which the client impact violates the goal."""
     problems = []
     has_orders = impact.orders_acknowledged is not None
     if has_orders and impact.orders_lost is None:
@@ -227,7 +216,3 @@ def _time_to_first(times: Sequence[float], since: float | None) -> float | None:
         return None
     first = min((timestamp for timestamp in times if timestamp >= since), default=None)
     return None if first is None else round(first - since, 3)
-
-
-def _round_to_tenths(seconds: float | None) -> float | None:
-    return None if seconds is None else round(seconds, 1)

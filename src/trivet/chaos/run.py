@@ -20,8 +20,8 @@ from trivet.chaos.observer import LabObserver
 from trivet.chaos.record import FaultRecord
 from trivet.chaos.result import ScenarioResult
 from trivet.chaos.scenario import Scenario
+from trivet.chaos.scenario_run import Suite
 from trivet.chaos.scenarios import catalogue
-from trivet.chaos.suite import Suite
 from trivet.errors import LeaseHeld, RemoteError
 from trivet.machines.lab import LabState
 from trivet.machines.remote import Nodes

@@ -117,20 +117,15 @@ class Goal:
     orders_again: float | None = None
 
     def __str__(self) -> str:
-        limits = ["0 orders lost"]
-        if self.failed is not None:
-            limits.append(f"{self.failed} failed")
-        if self.gap is not None:
-            limits.append(f"gap ≤ {self.gap:g} s")
-        if self.other_gap is not None:
-            limits.append(f"gap on the other addresses ≤ {self.other_gap:g} s")
-        if self.home_gap is not None:
-            limits.append(f"gap on the target's address ≤ {self.home_gap:g} s")
-        if self.order_gap is not None:
-            limits.append(f"order gap ≤ {self.order_gap:g} s")
-        if self.orders_again is not None:
-            limits.append(f"orders resume in ≤ {self.orders_again:g} s")
-        return ", ".join(limits)
+        limits = (
+            ("{} failed", self.failed),
+            ("gap ≤ {:g} s", self.gap),
+            ("gap on the other addresses ≤ {:g} s", self.other_gap),
+            ("gap on the target's address ≤ {:g} s", self.home_gap),
+            ("order gap ≤ {:g} s", self.order_gap),
+            ("orders resume in ≤ {:g} s", self.orders_again),
+        )
+        return ", ".join(["0 orders lost", *(text.format(limit) for text, limit in limits if limit is not None)])
 
 
 @dataclass(frozen=True, slots=True)

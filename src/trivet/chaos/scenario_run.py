@@ -1,21 +1,23 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run one scenario: start the load, inject the fault, revert it, wait for recovery and build the result."""
+"""Run scenarios on a lab: start the load, inject the fault, revert it, wait for recovery and build the result."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
+from dataclasses import replace
 from datetime import UTC, datetime
 
-from trivet.changes.run.events import Listener
+from trivet.changes.run.events import Listener, ignore_event
 from trivet.chaos.dependencies import Dependencies
-from trivet.chaos.events import FaultReverted, Injecting, ManualRepair, SuiteMessage
+from trivet.chaos.events import FaultReverted, Injecting, ManualRepair, ScenarioFinished, ScenarioStarted, SuiteMessage
 from trivet.chaos.load import Load
 from trivet.chaos.observer import Observer
-from trivet.chaos.result import ScenarioResult, build_result, measure_impact
+from trivet.chaos.result import ScenarioResult, build_result, empty_result, measure_impact
 from trivet.chaos.scenario import Scenario, Targets, Where
+from trivet.chaos.scenarios import catalogue
 from trivet.chaos.timeline import HealthSample, find_recovery, first_detection, is_stable
-from trivet.errors import ChaosHalted, TrivetError
+from trivet.errors import ChaosHalted, NotBroken, TrivetError
 from trivet.node.health.facts import ClusterFacts
 from trivet.node.services.database.roles import writer
 from trivet.node.services.redis.roles import redis_primary
@@ -25,9 +27,54 @@ MAX_LISTED_PROBLEMS = 3
 """The result lists all problems; an error message lists only this many."""
 
 
-class ScenarioRun:
-    """One run of a scenario. ``lab`` is the lab's name, used in error messages."""
+class Suite:
+    """Runs scenarios, each only on a healthy lab. ``lab`` is the lab's name, used in error messages."""
 
+    def __init__(self, lab: str, dependencies: Dependencies, listener: Listener = ignore_event) -> None:
+        self._lab = lab
+        self._dependencies = dependencies
+        self._listener = listener
+
+    def revert_leftover_fault(self) -> None:
+        """Revert the fault that a killed run left behind. Raise GridError if that fails."""
+        leftover = self._dependencies.record.load()
+        if leftover is None:
+            return
+        name, targets = leftover
+        self._listener(SuiteMessage(f"an earlier run was killed during {name}; reverting its fault"))
+        for scenario in catalogue():
+            if scenario.name == name:
+                revert_fault(scenario, targets, self._dependencies)
+
+    def run(self, scenarios: Sequence[Scenario]) -> Iterator[ScenarioResult]:
+        """Yield each scenario's result as it finishes. The fault is reverted on any exception, including Ctrl-C.
+
+        Raises:
+            ChaosHalted: the lab is unhealthy before a scenario, or still unhealthy after its manual repair.
+        """
+        for number, scenario in enumerate(scenarios, 1):
+            reason = scenario.obstacle(self._dependencies.ground)
+            if reason is None:
+                self._listener(ScenarioStarted(scenario.name, f"{number}/{len(scenarios)}", scenario.sentence))
+                result = self._run_scenario(scenario)
+            else:
+                result = replace(empty_result(scenario, utc_timestamp()), skipped=reason)
+            self._listener(ScenarioFinished(result))
+            yield result
+            if result.left:
+                raise ChaosHalted(
+                    f"{self._lab} is not healthy after {scenario.name}: {summarize_problems(result.said)}",
+                    f"trivet status {self._lab}",
+                )
+
+    def _run_scenario(self, scenario: Scenario) -> ScenarioResult:
+        try:
+            return ScenarioRun(self._lab, scenario, self._dependencies, self._listener).run()
+        except NotBroken as error:
+            return replace(empty_result(scenario, utc_timestamp()), missed=(error.message,))
+
+
+class ScenarioRun:
     def __init__(self, lab: str, scenario: Scenario, dependencies: Dependencies, listener: Listener) -> None:
         self._lab = lab
         self._scenario = scenario
@@ -44,7 +91,7 @@ class ScenarioRun:
         dependencies = self._dependencies
         with dependencies.eyes() as observer:
             if self._wait_until_stable(observer, dependencies.pace.healthy) is None:
-                summary = summarize_problems(latest_problems(observer.health_samples()))
+                summary = summarize_problems(latest_problems(observer))
                 raise ChaosHalted(
                     f"{self._lab} is not healthy before {self._scenario.name}: {summary}",
                     f"trivet status {self._lab}",
@@ -66,13 +113,13 @@ class ScenarioRun:
         clock.sleep(timing.before)
         load.mark("during")
         injected = clock.time()
-        self._listener(Injecting(self._scenario.name, tuple(targets.victims)))
+        self._listener(Injecting(scenario.name, targets.victims))
         with self._revert_on_error(targets):
             scenario.inject(self._dependencies.ground, targets)
             clock.sleep(scenario.lasts)
             undone = self._undo(targets, load, injected)
             samples = self._wait_until_stable(observer, scenario.limit)
-            problems = () if samples else latest_problems(observer.health_samples())
+            problems = () if samples else latest_problems(observer)
             still_unhealthy = not samples and not self._repair_manually(targets, observer)
         load.mark("after")
         clock.sleep(timing.after)
@@ -112,7 +159,7 @@ class ScenarioRun:
 
     def _repair_manually(self, targets: Targets, observer: Observer) -> bool:
         """Apply the manual repair and return whether the lab becomes healthy."""
-        summary = summarize_problems(latest_problems(observer.health_samples()))
+        summary = summarize_problems(latest_problems(observer))
         self._listener(ManualRepair(self._scenario.name, f"not healthy within {self._scenario.limit:g} s: {summary}"))
         if self._scenario.mend is not None:
             try:
@@ -145,17 +192,16 @@ def revert_fault(scenario: Scenario, targets: Targets, dependencies: Dependencie
         dependencies.record.clear()
 
 
-def latest_problems(samples: Sequence[HealthSample]) -> tuple[str, ...]:
+def latest_problems(observer: Observer) -> tuple[str, ...]:
+    samples = observer.health_samples()
     return samples[-1].words if samples else ()
 
 
 def summarize_problems(problems: Sequence[str]) -> str:
-    """Join the first few problems into one line."""
     return "; ".join(problems[:MAX_LISTED_PROBLEMS]) or "it did not stay healthy for long enough"
 
 
 def utc_timestamp() -> str:
-    """Return the current UTC time in ISO format."""
     return datetime.now(UTC).isoformat(timespec="seconds")
 
 
@@ -167,24 +213,11 @@ def select_targets(where: Where, nodes: Sequence[str], facts: ClusterFacts) -> T
     """
     if where is Where.ALL:
         return Targets(tuple(nodes), ())
-    holders = {
-        "writer": writer(facts),
-        "cache": redis_primary(facts, "cache"),
-        "session": redis_primary(facts, "session"),
-    }
-    victim = _select_node(where, nodes, holders)
-    if victim is None:
+    roles = [writer(facts), redis_primary(facts, "cache"), redis_primary(facts, "session")]
+    required = dict(zip((Where.WRITER, Where.CACHE_PRIMARY, Where.SESSION_PRIMARY), roles, strict=True))
+    excluded = dict(zip((Where.READER, Where.CACHE_REPLICA, Where.SESSION_REPLICA), roles, strict=True))
+    if where is not Where.QUIET and (required | excluded)[where] is None:
         raise ChaosHalted(f"cannot determine which node is {where}")
+    candidates = [node for node in nodes if node != excluded.get(where)]
+    victim = required.get(where) or min(reversed(candidates), key=roles.count)
     return Targets((victim,), tuple(node for node in nodes if node != victim))
-
-
-def _select_node(where: Where, nodes: Sequence[str], holders: dict[str, str | None]) -> str | None:
-    required_role = {Where.WRITER: "writer", Where.CACHE_PRIMARY: "cache", Where.SESSION_PRIMARY: "session"}
-    if where in required_role:
-        return holders[required_role[where]]
-    excluded_role = {Where.READER: "writer", Where.CACHE_REPLICA: "cache", Where.SESSION_REPLICA: "session"}
-    if where in excluded_role and holders[excluded_role[where]] is None:
-        return None
-    candidates = [node for node in nodes if where not in excluded_role or node != holders[excluded_role[where]]]
-    roles = list(holders.values())
-    return min(reversed(candidates), key=roles.count)

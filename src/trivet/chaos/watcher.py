@@ -108,7 +108,6 @@ def healer_text(line: str) -> str | None:
 
 
 def main(node: str, seconds: float, haproxy: str, healer: str) -> None:
-    """Poll until standard input closes or the time is up."""
 
     def emit(detector: str, text: str) -> None:
         print(json.dumps({"at": time.time(), "node": node, "detector": detector, "text": text}), flush=True)

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from trivet.containers import forwarding
-from trivet.containers.shell import run, run_unchecked
+from trivet.containers.shell import run, succeeds
 from trivet.containers.state import SUBNET_PREFIX
 
 BRIDGE = "trivet-build"
@@ -42,8 +42,7 @@ table inet {TABLE} {{
 
 
 def ensure_network() -> None:
-    """Create the bridge if it is missing, and load its firewall rules."""
-    if run_unchecked(["incus", "network", "show", BRIDGE]).returncode != 0:
+    if not succeeds(["incus", "network", "show", BRIDGE]):
         # The bridge's dnsmasq provides DNS; addresses are static.
         run(["incus", "network", "create", BRIDGE, f"ipv4.address={SUBNET}.1/24", "ipv4.nat=true", "ipv6.address=none"])
     run(["nft", "-f", "-"], stdin=RULES)

@@ -15,11 +15,11 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from trivet.containers import egress, id_maps, machine
+from trivet.containers import egress, id_maps, instances, machine
 from trivet.containers.image import Recipe, ensure_image
 from trivet.containers.locks import locked, try_lock
 from trivet.containers.machine import CACHE_DIRECTORY, POOL
-from trivet.containers.shell import run, run_unchecked
+from trivet.containers.shell import run
 from trivet.signals import interrupt_on_termination
 
 Progress = Callable[[str], None]
@@ -53,11 +53,9 @@ class Kind:
     plural: str
 
     def instance(self, slot: int) -> str:
-        """Return the instance name for a slot."""
         return f"{self.name}-{slot}"
 
     def lock(self, slot: int) -> Path:
-        """Return the lock file for a slot."""
         return Path("/run") / self.name / f"{slot}.lock"
 
 
@@ -180,8 +178,7 @@ def _remove_abandoned(kind: Kind) -> None:
 
 
 def _remove(name: str) -> None:
-    if run_unchecked(["incus", "info", name], own_session=True).returncode == 0:
-        run(["incus", "delete", "--force", name], own_session=True)
+    instances.delete(name, own_session=True)
     if _shared_directory(name).exists():
         shutil.rmtree(_shared_directory(name))
 

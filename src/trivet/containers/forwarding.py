@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import shutil
 
-from trivet.containers.shell import run, run_unchecked
+from trivet.containers.shell import run, succeeds
 
 DROP_POLICY = "-P FORWARD DROP"
 
@@ -29,7 +29,6 @@ def allow_bridge(bridge: str, source_address: str = "") -> None:
 
 
 def remove_rules(bridge: str, source_address: str = "") -> None:
-    """Remove the rules added by :func:`allow_bridge`."""
     if shutil.which("iptables") is None:
         return
     for rule in _rules(bridge, source_address):
@@ -37,20 +36,16 @@ def remove_rules(bridge: str, source_address: str = "") -> None:
             _iptables("--delete", "FORWARD", *rule)
 
 
-def _rules(bridge: str, source_address: str) -> tuple[tuple[str, ...], ...]:
+def _rules(bridge: str, source_address: str) -> list[tuple[str, ...]]:
     replies = ("--match", "conntrack", "--ctstate", "RELATED,ESTABLISHED")
-    inbound = (
-        [("--source", f"{source_address}/32", "--out-interface", bridge, "--jump", "ACCEPT")] if source_address else []
-    )
-    return (
-        ("--in-interface", bridge, "--jump", "ACCEPT"),
-        ("--out-interface", bridge, *replies, "--jump", "ACCEPT"),
-        *inbound,
-    )
+    matches: list[tuple[str, ...]] = [("--in-interface", bridge), ("--out-interface", bridge, *replies)]
+    if source_address:
+        matches.append(("--source", f"{source_address}/32", "--out-interface", bridge))
+    return [(*match, "--jump", "ACCEPT") for match in matches]
 
 
 def _rule_exists(rule: tuple[str, ...]) -> bool:
-    return run_unchecked(["iptables", "--wait", "--check", "FORWARD", *rule]).returncode == 0
+    return succeeds(["iptables", "--wait", "--check", "FORWARD", *rule])
 
 
 def _iptables(*words: str) -> str:

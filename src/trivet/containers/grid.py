@@ -3,17 +3,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 
 from trivet.containers import image, instances, network
+from trivet.containers.machine import Progress
 from trivet.containers.shell import run
 from trivet.containers.state import MAX_HOST_NAME_LENGTH, GridNode, GridState, check_name
 from trivet.errors import GridError
 from trivet.model.size import Size
 from trivet.node.specs import debian
-
-Progress = Callable[[str], None]
 
 
 class Grid:
@@ -109,18 +108,15 @@ class Grid:
         self._write_known_hosts()
 
     def remove(self, progress: Progress) -> None:
-        """Remove every container of the grid, and its network."""
-        for name in [
-            name for name, instance in instances.list_instances().items() if instance.grid == self._state.name
-        ]:
-            progress(f"removing {name}")
-            instances.delete(name)
+        for name, instance in instances.list_instances().items():
+            if instance.grid == self._state.name:
+                progress(f"removing {name}")
+                instances.delete(name)
         for machine in self._state.members:
             instances.remove_file_system(machine.name)
         network.remove_network(self._state.bridge, self._state.subnet)
 
     def _check_owner(self, name: str, existing: instances.Instance | None) -> None:
-        """Raise GridError if the instance belongs to another grid."""
         if existing is not None and existing.grid != self._state.name:
             raise GridError(f"instance {name} already exists and belongs to lab {existing.grid}")
 

@@ -9,7 +9,7 @@ import os
 import shlex
 import tarfile
 import tempfile
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
@@ -17,7 +17,7 @@ from io import BytesIO
 from pathlib import Path
 from typing import Any
 
-from trivet.containers.machine import CACHE_DIRECTORY, apt_proxy_environment, debian_mirror
+from trivet.containers.machine import CACHE_DIRECTORY, Progress, apt_proxy_environment, debian_mirror
 from trivet.containers.shell import run, run_unchecked
 from trivet.errors import GridError
 from trivet.model.package_sources import PackageSource
@@ -96,11 +96,10 @@ NODE_COMMANDS = (
 
 
 def node_image(release: str) -> Recipe:
-    """Return the recipe of the node image for a Debian release."""
     return Recipe(release, PACKAGES, NODE_COMMANDS, release=release)
 
 
-def ensure_image(progress: Callable[[str], None], recipe: Recipe) -> str:
+def ensure_image(progress: Progress, recipe: Recipe) -> str:
     """Build and import an image if it is missing or outdated, remove other outdated ones, and return its alias.
 
     If a rebuild fails, the outdated image is used, so that a deploy does not depend on Debian's mirror.
@@ -133,7 +132,6 @@ def ensure_image(progress: Callable[[str], None], recipe: Recipe) -> str:
 
 
 def is_old(created_at: str) -> bool:
-    """Return whether an ISO timestamp from Incus is older than :data:`MAX_AGE`."""
     return datetime.now(UTC) - datetime.fromisoformat(created_at) > MAX_AGE
 
 

@@ -5,18 +5,19 @@ from __future__ import annotations
 
 import json
 import re
-import time
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from trivet.containers.machine import POOL, POOL_FOLDER
-from trivet.containers.shell import run, run_unchecked
+from trivet.containers.shell import run, run_unchecked, succeeds
 from trivet.containers.state import GridNode, GridState
 from trivet.errors import GridError
 from trivet.model.size import Size
+from trivet.node.common.wait import attempts, wait_until
 
 START_SECONDS = 60
+STOP_SECONDS = 180
 FILE_SYSTEM_SIZE = "30GiB"
 """Maximum size; the backing file is sparse."""
 VOLUME = "data"
@@ -150,8 +151,7 @@ def attach_file_system(name: str) -> None:
 
 
 def remove_file_system(name: str) -> None:
-    """Remove an instance's separate file system, if it has one."""
-    if run_unchecked(["incus", "storage", "show", name]).returncode == 0:
+    if succeeds(["incus", "storage", "show", name]):
         run_unchecked(["incus", "storage", "volume", "delete", name, VOLUME])
         run(["incus", "storage", "delete", name])
 
@@ -165,12 +165,10 @@ def start(name: str) -> None:
         "ls /etc/ssh/ssh_host_ed25519_key >/dev/null 2>&1 || ssh-keygen -A >/dev/null; "
         "systemctl start ssh; systemctl is-active -q ssh"
     )
-    deadline = time.monotonic() + START_SECONDS
-    while time.monotonic() < deadline:
-        if run_unchecked(["incus", "exec", name, "--", "sh", "-c", script], timeout=30).returncode == 0:
-            return
-        time.sleep(0.3)
-    raise GridError(f"SSH on {name} did not start within {START_SECONDS} s", f"incus exec {name} -- journalctl -b")
+    if not wait_until(
+        lambda: succeeds(["incus", "exec", name, "--", "sh", "-c", script], timeout=30), START_SECONDS, 0.3
+    ):
+        raise GridError(f"SSH on {name} did not start within {START_SECONDS} s", f"incus exec {name} -- journalctl -b")
 
 
 def host_key(name: str) -> str:
@@ -179,20 +177,21 @@ def host_key(name: str) -> str:
     return " ".join(fields[:2])
 
 
-def stop(name: str, *, force: bool = False, timeout: int = 180) -> None:
+def stop(name: str, *, force: bool = False) -> None:
     """Stop a node; ``force`` acts like a power cut.
 
     Waits for a stop that is already in progress, which continues in the daemon even if its caller was killed.
     """
-    command = ["incus", "stop", name] + (["--force"] if force else ["--timeout", str(timeout)])
-    deadline = time.monotonic() + timeout
-    while list_instances()[name].state != "Stopped":
-        result = run_unchecked(command, timeout=timeout + 30)
+    command = ["incus", "stop", name] + (["--force"] if force else ["--timeout", str(STOP_SECONDS)])
+    for _ in attempts(STOP_SECONDS, 1):
+        if list_instances()[name].state == "Stopped":
+            return
+        result = run_unchecked(command, timeout=STOP_SECONDS + 30)
         if result.returncode == 0:
             return
-        if "busy" not in result.stderr or time.monotonic() > deadline:
-            raise GridError(f"cannot stop {name}: {result.stderr.strip()}", f"incus info --show-log {name}")
-        time.sleep(1)
+        if "busy" not in result.stderr:
+            break
+    raise GridError(f"cannot stop {name}: {result.stderr.strip()}", f"incus info --show-log {name}")
 
 
 def resize(name: str, size: Size) -> None:
@@ -205,7 +204,7 @@ def set_cpu_allowance(name: str, percent: int) -> None:
     run(["incus", "config", "set", name, f"limits.cpu.allowance={percent}%"])
 
 
-def delete(name: str) -> None:
-    """Remove a node if it exists, even if it is running."""
-    if run_unchecked(["incus", "info", name]).returncode == 0:
-        run(["incus", "delete", "--force", name], timeout=120)
+def delete(name: str, *, own_session: bool = False) -> None:
+    """Remove an instance if it exists, even if it is running."""
+    if succeeds(["incus", "info", name], own_session=own_session):
+        run(["incus", "delete", "--force", name], own_session=own_session)

@@ -6,12 +6,12 @@ from __future__ import annotations
 import os
 import re
 import subprocess
-import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from trivet.containers.shell import run, run_unchecked
+from trivet.containers.shell import run, run_unchecked, succeeds
 from trivet.errors import GridError
+from trivet.node.common.wait import attempts, wait_until
 from trivet.node.specs import debian
 
 Progress = Callable[[str], None]
@@ -145,9 +145,7 @@ def _add_backports() -> None:
 
 
 def is_daemon_ready(timeout: int = 5) -> bool:
-    return (
-        run_unchecked(["incus", "admin", "waitready", "--timeout", str(timeout)], timeout=timeout + 10).returncode == 0
-    )
+    return succeeds(["incus", "admin", "waitready", "--timeout", str(timeout)], timeout=timeout + 10)
 
 
 def start_daemon(progress: Progress) -> None:
@@ -160,12 +158,12 @@ def start_daemon(progress: Progress) -> None:
     if is_systemd_running():
         run(["systemctl", "start", "incus.socket", "incus.service"], timeout=WAIT_SECONDS)
     else:
-        _start_without_systemd()
-    deadline = time.monotonic() + WAIT_SECONDS
-    while time.monotonic() < deadline:
-        if is_daemon_ready():
-            return
-    raise GridError("the Incus daemon is not responding", "tail /var/log/incus/incus.log /run/trivet-lab/incusd.log")
+        Path("/var/log/incus").mkdir(parents=True, exist_ok=True)
+        _detach([str(INCUS_DAEMON), "--group", "incus-admin", "--logfile", "/var/log/incus/incus.log"], "incusd.log")
+    if not wait_until(is_daemon_ready, WAIT_SECONDS, 0):
+        raise GridError(
+            "the Incus daemon is not responding", "tail /var/log/incus/incus.log /run/trivet-lab/incusd.log"
+        )
 
 
 def _start_lxcfs() -> None:
@@ -179,12 +177,11 @@ def _start_lxcfs() -> None:
         run(["systemctl", "start", "lxcfs.service"], timeout=WAIT_SECONDS)
     else:
         _start_lxcfs_without_systemd()
-    deadline = time.monotonic() + LXCFS_SECONDS
-    while problem := _lxcfs_problem():
-        if time.monotonic() > deadline:
-            log = "journalctl -u lxcfs -n 20" if is_systemd_running() else f"tail {RUN_DIRECTORY}/lxcfs.log"
-            raise GridError(f"lxcfs is not serving the files that containers need: {problem}", log)
-        time.sleep(0.1)
+    for _ in attempts(LXCFS_SECONDS, 0.1):
+        if not (problem := _lxcfs_problem()):
+            return
+    log = "journalctl -u lxcfs -n 20" if is_systemd_running() else f"tail {RUN_DIRECTORY}/lxcfs.log"
+    raise GridError(f"lxcfs is not serving the files that containers need: {problem}", log)
 
 
 def _lxcfs_problem() -> str:
@@ -224,11 +221,6 @@ def _mount_controllers() -> None:
         run(["mount", "-o", "remount,ro", str(CGROUPS)])
 
 
-def _start_without_systemd() -> None:
-    Path("/var/log/incus").mkdir(parents=True, exist_ok=True)
-    _detach([str(INCUS_DAEMON), "--group", "incus-admin", "--logfile", "/var/log/incus/incus.log"], "incusd.log")
-
-
 def _unmount_stale_lxcfs() -> None:
     # A killed lxcfs leaves a mount that fails with "Transport endpoint is not connected".
     try:
@@ -261,7 +253,7 @@ def set_kernel_limits() -> None:
 
 def ensure_pool(progress: Progress) -> None:
     """Create the grids' storage pool if it is missing. It uses btrfs for instant clones."""
-    if run_unchecked(["incus", "storage", "show", POOL]).returncode == 0:
+    if succeeds(["incus", "storage", "show", POOL]):
         return
     progress("creating the storage pool")
     POOL_FOLDER.parent.mkdir(parents=True, exist_ok=True)

@@ -6,7 +6,7 @@ from __future__ import annotations
 import json
 
 from trivet.containers import forwarding
-from trivet.containers.shell import run, run_unchecked
+from trivet.containers.shell import run, succeeds
 
 # Larger than any metric in use, so that the bridge's own route wins while the bridge is up.
 GUARD_METRIC = "4294967290"
@@ -17,34 +17,20 @@ def ensure_network(bridge: str, host_address: str, subnet: str) -> None:
     if not has_guard_route(subnet):
         run(["ip", "route", "add", "unreachable", subnet, "metric", GUARD_METRIC])
     forwarding.allow_bridge(bridge)
-    if run_unchecked(["incus", "network", "show", bridge]).returncode == 0:
-        return
-    run(
-        [
-            "incus",
-            "network",
-            "create",
-            bridge,
-            f"ipv4.address={host_address}/24",
-            # No NAT and no DHCP: addresses are static, and packages come from the cache on the bridge.
-            "ipv4.nat=false",
-            "ipv4.dhcp=false",
-            "ipv4.firewall=false",
-            "ipv6.address=none",
-            "dns.mode=none",
-        ]
-    )
+    if not succeeds(["incus", "network", "show", bridge]):
+        # No NAT and no DHCP: addresses are static, and packages come from the cache on the bridge.
+        options = ("ipv4.nat=false", "ipv4.dhcp=false", "ipv4.firewall=false", "ipv6.address=none", "dns.mode=none")
+        run(["incus", "network", "create", bridge, f"ipv4.address={host_address}/24", *options])
 
 
 def has_guard_route(subnet: str) -> bool:
-    """Return whether the subnet's ``unreachable`` route exists."""
     routes = json.loads(run(["ip", "-j", "route", "show", "type", "unreachable"]) or "[]")
     return any(route.get("dst") == subnet for route in routes)
 
 
 def remove_network(bridge: str, subnet: str) -> None:
     """Remove the bridge, then the guard route."""
-    if run_unchecked(["incus", "network", "show", bridge]).returncode == 0:
+    if succeeds(["incus", "network", "show", bridge]):
         run(["incus", "network", "delete", bridge])
     forwarding.remove_rules(bridge)
     if has_guard_route(subnet):

@@ -67,6 +67,10 @@ def run_unchecked(
         raise GridError(f"`{shlex.join(command)}` timed out after {timeout:.0f} s") from error
 
 
+def succeeds(command: Sequence[str], *, timeout: float = 120.0, own_session: bool = False) -> bool:
+    return run_unchecked(command, timeout=timeout, own_session=own_session).returncode == 0
+
+
 @contextmanager
 def spawn(
     command: Sequence[str],

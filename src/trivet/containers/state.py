@@ -74,7 +74,7 @@ class GridState:
     @property
     def host_address(self) -> str:
         """This machine's address on the bridge."""
-        return f"{SUBNET_PREFIX}.{self.index}.1"
+        return self.address(1)
 
     @property
     def bridge(self) -> str:
@@ -127,7 +127,6 @@ class GridState:
         return f"{SUBNET_PREFIX}.{self.index}.{host}"
 
     def save(self) -> None:
-        """Write the state file atomically."""
         self.directory.mkdir(parents=True, exist_ok=True)
         replace_file(self.directory / FILE, json.dumps(asdict(self), indent=2) + "\n")
 

@@ -141,7 +141,6 @@ class Reader:
         return {name: response for name, response in responses.items() if not isinstance(response, str)}
 
     def _query_first(self, *words: str) -> Data:
-        """Return the response of the first service node that responds."""
         for node in self._environment.nodes[:-1]:
             try:
                 return self._query_nodes([node], *words)[node.name]

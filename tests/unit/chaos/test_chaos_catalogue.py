@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.chaos.fake_lab import NODES, FakeClock, FakeInjector
-from trivet.chaos.faults.catalogue import FAULTS
+from trivet.chaos.faults import FAULTS
 from trivet.chaos.faults.files import SPLIT_BRAIN_SCRIPT
 from trivet.chaos.scenario import Scenario, Targets, Where
 from trivet.chaos.scenario_run import select_targets

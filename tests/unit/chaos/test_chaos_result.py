@@ -11,7 +11,7 @@ import pytest
 
 from tests.unit.chaos.fake_lab import URLS, report, request_stats
 from trivet.chaos.load import read_order_times
-from trivet.chaos.result import ScenarioResult, build_result, goal_violations, measure_impact, skipped_result
+from trivet.chaos.result import ScenarioResult, build_result, empty_result, goal_violations, measure_impact
 from trivet.chaos.scenario import Goal, Scenario, Where, possible
 from trivet.chaos.table import COLUMNS, cells, markdown, merge_results, read_rows, write
 from trivet.chaos.timeline import (
@@ -157,7 +157,7 @@ def sample_results() -> list[ScenarioResult]:
     return [
         good,
         ScenarioResult.from_dict({**bad.to_dict(), "scenario": "stop-x"}),
-        skipped_result(clock, "now", "one clock"),
+        replace(empty_result(clock, "now"), skipped="one clock"),
     ]
 
 

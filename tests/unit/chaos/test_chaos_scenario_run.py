@@ -14,8 +14,8 @@ from trivet.chaos.events import FaultReverted, Injecting, ScenarioFinished, Scen
 from trivet.chaos.record import FaultRecord
 from trivet.chaos.result import ScenarioResult
 from trivet.chaos.scenario import FaultInjector, Scenario, Targets, Where
+from trivet.chaos.scenario_run import Suite
 from trivet.chaos.scenarios import catalogue
-from trivet.chaos.suite import Suite
 from trivet.chaos.table import cells
 from trivet.cli.chaos import format_event
 from trivet.errors import ChaosHalted, GridError, InputError, NotBroken

@@ -12,7 +12,8 @@ from pathlib import Path
 
 from tests.unit.chaos.fake_lab import FakeClock, FakeInjector
 from trivet.chaos import relay, watcher
-from trivet.chaos.delay import delay_skip_reason, start_delay, stop_delay
+from trivet.chaos.scenario import Targets
+from trivet.chaos.scenarios.network import delay_skip_reason, start_delay, stop_delay
 
 HEADER = "# pxname,svname,status\n"
 
@@ -101,12 +102,13 @@ def test_starts_and_stops_a_delay() -> None:
     ground = FakeInjector(FakeClock())
     assert delay_skip_reason(ground) is None
     ground.done.clear()
-    start_delay(ground, "lab-2", 200)
+    targets = Targets(("lab-2",), ())
+    start_delay(ground, targets)
     words = ground.done[-1].split()
     assert words[1:4] == ["-I", "-S", relay.__file__]
     assert words[4:] == ["trivet9", "veth-lab-2", "02:00:00:00:00:02", "late-trivet9", "trivet_chaos_lab", "200", "300"]
     ground.done.clear()
-    stop_delay(ground, "lab-2")
+    stop_delay(ground, targets)
     assert ground.done == [
         "nft delete table netdev trivet_chaos_lab",
         "ip link delete late-trivet9",

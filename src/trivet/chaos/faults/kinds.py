@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
 from trivet.chaos.scenario import Act, FaultInjector, Goal, Scenario, Targets, Where
@@ -39,10 +39,6 @@ class Daemon:
     optional: bool = False
 
 
-def _no_scenarios() -> Iterator[Scenario]:
-    yield from ()
-
-
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Faults:
     """The faults of one service.
@@ -54,8 +50,8 @@ class Faults:
     """
 
     daemons: tuple[Daemon, ...] = ()
-    processes: Callable[[], Iterator[Scenario]] = _no_scenarios
-    damages: Callable[[], Iterator[Scenario]] = _no_scenarios
+    processes: Callable[[], Iterable[Scenario]] = tuple
+    damages: Callable[[], Iterable[Scenario]] = tuple
 
 
 def script(command: str) -> Act:

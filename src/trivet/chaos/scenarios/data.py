@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.chaos.faults.catalogue import FAULTS
+from trivet.chaos.faults import FAULTS
 from trivet.chaos.scenario import Scenario
 
 ORDER = ("database", "redis", "files")

@@ -7,16 +7,21 @@ Only nftables rules of the ``bridge`` family see traffic between containers. The
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Iterator, Sequence
+from itertools import permutations
 
-from trivet.chaos.delay import delay_skip_reason, start_delay, stop_delay
+from trivet.chaos import relay
 from trivet.chaos.scenario import FaultInjector, Scenario, Targets, Where
+from trivet.machines.lab import chaos_device
 
 GROUP = "network"
 DURATION_SECONDS = 30.0
 LIMIT_SECONDS = 240.0
 LOSS_PERCENT = 30
 DELAY_MILLISECONDS = 200
+MAX_DELAY_SECONDS = 300
+"""The relay exits after this time even if the test run was killed."""
 
 
 def scenarios() -> Iterator[Scenario]:
@@ -31,8 +36,8 @@ def scenarios() -> Iterator[Scenario]:
         GROUP,
         f"delay all packets from {Where.WRITER} by {DELAY_MILLISECONDS} ms, including those to clients",
         Where.WRITER,
-        _add_latency,
-        _remove_latency,
+        start_delay,
+        stop_delay,
         DURATION_SECONDS,
         LIMIT_SECONDS,
         obstacle=delay_skip_reason,
@@ -47,13 +52,8 @@ def ruleset(table: str, rules: Sequence[str]) -> str:
 
 
 def rules_between(groups: Sequence[Sequence[str]], verdict: str = "drop") -> list[str]:
-    """Return one rule for each ordered pair of port groups."""
-    rules = []
-    for sender in groups:
-        for receiver in groups:
-            if sender is not receiver:
-                rules.append(f"iifname {_nft_set(sender)} oifname {_nft_set(receiver)} {verdict}")
-    return rules
+    pairs = permutations(map(_nft_set, groups), 2)
+    return [f"iifname {sender} oifname {receiver} {verdict}" for sender, receiver in pairs]
 
 
 def _nft_set(ports: Sequence[str]) -> str:
@@ -77,20 +77,34 @@ def _isolate_all(injector: FaultInjector, targets: Targets) -> None:
 
 
 def _drop_packets(injector: FaultInjector, targets: Targets) -> None:
-    one_way = rules_between(
-        [_ports(injector, targets.victims), _ports(injector, targets.others)],
-        f"numgen random mod 100 < {LOSS_PERCENT} drop",
-    )[:1]
-    _apply(injector, one_way)
+    groups = [_ports(injector, targets.victims), _ports(injector, targets.others)]
+    outgoing, _incoming = rules_between(groups, f"numgen random mod 100 < {LOSS_PERCENT} drop")
+    _apply(injector, [outgoing])
 
 
 def _remove_rules(injector: FaultInjector, _targets: Targets) -> None:
     injector.allowed(["nft", "delete", "table", "bridge", injector.table])
 
 
-def _add_latency(injector: FaultInjector, targets: Targets) -> None:
-    start_delay(injector, targets.victim, DELAY_MILLISECONDS)
+def start_delay(injector: FaultInjector, targets: Targets) -> None:
+    """Delay everything that the target sends, including to clients. Replaces an existing delay."""
+    stop_delay(injector, targets)
+    port, address = injector.port(targets.victim), injector.hardware_address(targets.victim)
+    program = [sys.executable, "-I", "-S", relay.__file__]
+    arguments = [injector.bridge, port, address, chaos_device(injector.bridge), injector.table]
+    injector.host([*program, *arguments, str(DELAY_MILLISECONDS), str(MAX_DELAY_SECONDS)])
 
 
-def _remove_latency(injector: FaultInjector, targets: Targets) -> None:
-    stop_delay(injector, targets.victim)
+def stop_delay(injector: FaultInjector, targets: Targets) -> None:
+    """Remove the delay. Safe to call if there is none, or if the node is stopped."""
+    injector.allowed(["nft", "delete", "table", "netdev", injector.table])
+    # Deleting the device also ends the relay process.
+    if injector.allowed(["ip", "link", "delete", chaos_device(injector.bridge)]):
+        address = injector.hardware_address(targets.victim)
+        injector.allowed(["bridge", "fdb", "delete", address, "dev", injector.port(targets.victim), "master"])
+
+
+def delay_skip_reason(injector: FaultInjector) -> str | None:
+    if injector.allowed(["test", "-c", "/dev/net/tun"]):
+        return None
+    return "this machine has no /dev/net/tun, which is needed to delay packets"

@@ -22,26 +22,20 @@ rm -f {DATA_DIRECTORY.default}/gvwstate.dat
 
 
 def scenarios() -> Iterator[Scenario]:
-    yield Scenario(
-        "galera-all-stopped",
-        GROUP,
-        "stop MariaDB on all three nodes, one at a time",
-        Where.ALL,
-        _stop_all,
-        limit=RECOVERY_SECONDS,
-        mend=_force_stop_all,
-        goal=AUTO_RECOVERY_GOAL,
-    )
-    yield Scenario(
-        "galera-all-killed",
-        GROUP,
-        "kill MariaDB on all three nodes and delete their saved views",
-        Where.ALL,
-        _kill_all,
-        limit=RECOVERY_SECONDS,
-        mend=_force_stop_all,
-        goal=AUTO_RECOVERY_GOAL,
-    )
+    for name, sentence, inject in (
+        ("galera-all-stopped", "stop MariaDB on all three nodes, one at a time", _stop_all),
+        ("galera-all-killed", "kill MariaDB on all three nodes and delete their saved views", _kill_all),
+    ):
+        yield Scenario(
+            name,
+            GROUP,
+            sentence,
+            Where.ALL,
+            inject,
+            limit=RECOVERY_SECONDS,
+            mend=_force_stop_all,
+            goal=AUTO_RECOVERY_GOAL,
+        )
     yield Scenario(
         "galera-member-missing",
         GROUP,

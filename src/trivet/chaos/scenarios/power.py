@@ -15,19 +15,14 @@ ALL_NODES_GOAL = Goal(orders_again=90)
 
 
 def scenarios() -> Iterator[Scenario]:
-    for name, where in (
-        ("power-off-quiet", Where.QUIET),
-        ("power-off-writer", Where.WRITER),
-        ("power-off-session-primary", Where.SESSION_PRIMARY),
+    for name, where, goal in (
+        ("power-off-quiet", Where.QUIET, ONE_NODE_GOAL),
+        ("power-off-writer", Where.WRITER, ONE_NODE_GOAL),
+        ("power-off-session-primary", Where.SESSION_PRIMARY, ONE_NODE_GOAL),
+        ("power-off-all", Where.ALL, ALL_NODES_GOAL),
     ):
-        sentence = f"power off {where} for {OFF_SECONDS:g} s"
-        yield _scenario(name, sentence, where, ONE_NODE_GOAL)
-    sentence = f"power off all three nodes at once for {OFF_SECONDS:g} s"
-    yield _scenario("power-off-all", sentence, Where.ALL, ALL_NODES_GOAL)
-
-
-def _scenario(name: str, sentence: str, where: Where, goal: Goal) -> Scenario:
-    return Scenario(name, GROUP, sentence, where, _power_off, _power_on, OFF_SECONDS, RECOVERY_SECONDS, goal=goal)
+        sentence = f"power off {'all three nodes at once' if where is Where.ALL else where} for {OFF_SECONDS:g} s"
+        yield Scenario(name, GROUP, sentence, where, _power_off, _power_on, OFF_SECONDS, RECOVERY_SECONDS, goal=goal)
 
 
 def _power_off(injector: FaultInjector, targets: Targets) -> None:

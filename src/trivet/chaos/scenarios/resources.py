@@ -48,7 +48,7 @@ def scenarios() -> Iterator[Scenario]:
         GROUP,
         "shift a node's clock by 10 minutes",
         Where.QUIET,
-        _no_op,
+        lambda _injector, _targets: None,
         obstacle=lambda _injector: CLOCK_SKIP_REASON,
     )
 
@@ -92,7 +92,3 @@ def _restart_failed(injector: FaultInjector, targets: Targets) -> None:
     injector.on(
         targets.victim, f"{failed}; systemctl reset-failed; systemctl restart mariadb $failed", seconds=LIMIT_SECONDS
     )
-
-
-def _no_op(_injector: FaultInjector, _targets: Targets) -> None:
-    pass

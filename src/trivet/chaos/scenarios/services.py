@@ -8,14 +8,15 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from trivet.chaos.faults.catalogue import FAULTS
+from trivet.chaos.faults import FAULTS
 from trivet.chaos.faults.kinds import FROZEN_SECONDS, SERVICES, STOPPED_SECONDS, Daemon
 from trivet.chaos.scenario import Act, FaultInjector, Goal, Scenario, Targets, possible
 
-GROUP = SERVICES
-
-
 ORDER = ("web", "cache", "proxy", "gateway", "dns", "database", "redis", "search", "rabbitmq", "files", "host")
+REPAIR = (
+    "systemctl kill --signal=CONT --kill-whom=all $unit 2>/dev/null; systemctl reset-failed $unit 2>/dev/null\n"
+    "systemctl enable --quiet $unit && systemctl restart $unit"
+)
 
 
 def scenarios() -> Iterator[Scenario]:
@@ -28,40 +29,30 @@ def scenarios() -> Iterator[Scenario]:
 
 def _daemon_scenarios(daemon: Daemon) -> Iterator[Scenario]:
     def scenario(
-        kind: str, action: str, inject: Act, undo: Act | None = None, lasts: float = 0.0, goal: Goal = daemon.goal
+        kind: str, action: str, command: str, undo: Act | None = None, lasts: float = 0.0, goal: Goal = daemon.goal
     ) -> Scenario:
         sentence = f"{action} {daemon.title} on {daemon.where}"
         return Scenario(
-            name=f"{kind}-{daemon.name}", group=GROUP, sentence=sentence, where=daemon.where, inject=inject,
-            undo=undo, lasts=lasts, limit=daemon.limit, mend=_repair_action(daemon), goal=goal,
-            obstacle=_skip_if_absent(daemon),
+            name=f"{kind}-{daemon.name}", group=SERVICES, sentence=sentence, where=daemon.where,
+            inject=_unit_action(daemon, command), undo=undo, lasts=lasts, limit=daemon.limit,
+            mend=_unit_action(daemon, REPAIR), goal=goal, obstacle=_skip_if_absent(daemon),
         )  # fmt: skip
 
-    yield scenario(
-        "kill", "send SIGKILL to", _unit_action(daemon, "systemctl kill --signal=KILL --kill-whom=main $unit")
-    )
-    whom = "all" if daemon.whole else "main"
-    yield scenario(
-        "freeze",
-        "send SIGSTOP to",
-        _unit_action(daemon, f"systemctl kill --signal=STOP --kill-whom={whom} $unit"),
-        lasts=FROZEN_SECONDS,
-        goal=Goal(),
-    )
-    yield scenario("stop", "stop", _unit_action(daemon, "systemctl stop $unit"), lasts=STOPPED_SECONDS)
-    yield scenario(
-        "disable",
-        "stop and disable",
-        _unit_action(daemon, "systemctl disable --quiet --now $unit"),
-        _unit_action(daemon, "systemctl enable --quiet $unit"),
-        STOPPED_SECONDS,
-    )
+    yield scenario("kill", "send SIGKILL to", "systemctl kill --signal=KILL --kill-whom=main $unit")
+    freeze = f"systemctl kill --signal=STOP --kill-whom={'all' if daemon.whole else 'main'} $unit"
+    yield scenario("freeze", "send SIGSTOP to", freeze, lasts=FROZEN_SECONDS, goal=Goal())
+    yield scenario("stop", "stop", "systemctl stop $unit", lasts=STOPPED_SECONDS)
+    enable = _unit_action(daemon, "systemctl enable --quiet $unit")
+    yield scenario("disable", "stop and disable", "systemctl disable --quiet --now $unit", enable, STOPPED_SECONDS)
+
+
+def _list_units(daemon: Daemon) -> str:
+    patterns = " ".join(f"'{pattern}'" for pattern in daemon.units.split())
+    return f"systemctl list-unit-files --plain --no-legend {patterns}"
 
 
 def _skip_if_absent(daemon: Daemon) -> Callable[[FaultInjector], str | None]:
-    """Return a check that skips the scenario if the lab lacks an optional service."""
-    patterns = " ".join(f"'{pattern}'" for pattern in daemon.units.split())
-    list_units = f"systemctl list-unit-files --plain --no-legend {patterns} || true"
+    list_units = f"{_list_units(daemon)} || true"
 
     def obstacle(injector: FaultInjector) -> str | None:
         return None if injector.on(injector.nodes[0], list_units).strip() else f"the lab has no {daemon.title}"
@@ -71,9 +62,8 @@ def _skip_if_absent(daemon: Daemon) -> Callable[[FaultInjector], str | None]:
 
 def _unit_action(daemon: Daemon, command: str) -> Act:
     """Return an action that runs a command with ``$unit`` set to the service's unit."""
-    patterns = " ".join(f"'{pattern}'" for pattern in daemon.units.split())
     script = (
-        f"unit=$(systemctl list-unit-files --plain --no-legend {patterns} | sed -n '1s/ .*//p')\n"
+        f"unit=$({_list_units(daemon)} | sed -n '1s/ .*//p')\n"
         f'[ -n "$unit" ] || {{ echo "no unit {daemon.units}" >&2; exit 3; }}\n'
         f"{command}"
     )
@@ -82,11 +72,3 @@ def _unit_action(daemon: Daemon, command: str) -> Act:
         injector.on(targets.victim, script, seconds=daemon.limit)
 
     return act
-
-
-def _repair_action(daemon: Daemon) -> Act:
-    return _unit_action(
-        daemon,
-        "systemctl kill --signal=CONT --kill-whom=all $unit 2>/dev/null; systemctl reset-failed $unit 2>/dev/null\n"
-        "systemctl enable --quiet $unit && systemctl restart $unit",
-    )
