@@ -10,15 +10,15 @@ from __future__ import annotations
 import http.client
 import threading
 import time
-from collections.abc import Callable, Mapping
-from functools import partial
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import ClassVar
 
 from trivet.branches import router
 from trivet.branches.lifecycle import Integration
 from trivet.branches.state import ACTIVE, APPLICATION_NUMBER, BranchEnvironment
 from trivet.errors import TrivetError
+from trivet.node.common.wait import wait_until
 from trivet.node.specs.web import NGINX_PORT
 
 CHECK_INTERVAL_SECONDS = 15.0
@@ -32,7 +32,6 @@ def idle_environments(
     """Return the running environments with no recent request, push or login.
 
     Args:
-        requested_hosts: Hosts that received a request recently.
         seconds: The idle timeout. With 0, only environments that were resumed for a cron job are idle.
     """
     return [
@@ -66,7 +65,7 @@ def next_due_for_cron(
     return min(due, key=lambda item: item.next_cron, default=None)
 
 
-class AutoResumeService:
+class AutoResumeService(ThreadingHTTPServer):
     """The service on the grid machine that pauses and resumes environments.
 
     Args:
@@ -76,39 +75,28 @@ class AutoResumeService:
     """
 
     def __init__(self, integration: Integration, idle_seconds: float, cron_seconds: float, port: int) -> None:
+        super().__init__(("127.0.0.1", port), _ResumeHandler)
         self._integration = integration
-        self._port = port
+        self._controller = integration.idle_controller
         self._idle_seconds = idle_seconds
         self._cron_seconds = cron_seconds
         self._paused_at: dict[str, float] = {}
 
     def serve(self) -> None:
         threading.Thread(target=self._watch, daemon=True).start()
-        waker = self
-
-        class Handler(_ResumeHandler):
-            service: ClassVar[AutoResumeService] = waker
-
-        ThreadingHTTPServer(("127.0.0.1", self._port), Handler).serve_forever()
+        self.serve_forever()
 
     def _watch(self) -> None:
         while True:
             time.sleep(CHECK_INTERVAL_SECONDS)
-            self._run_logging_errors(self._resume_after_reboot)
-            self._run_logging_errors(self._run_crons)
-            self._run_logging_errors(self._pause_idle)
-
-    @staticmethod
-    def _run_logging_errors(action: Callable[[], None]) -> None:
-        try:
-            action()
-        except TrivetError as error:
-            print(error.message, flush=True)
+            for check in (self._resume_after_reboot, self._run_crons, self._pause_idle):
+                with _logging_errors():
+                    check()
 
     def _resume_after_reboot(self) -> None:
         """Resume the environments of other grid machines that rebooted. Those on this machine are resumed at boot."""
-        for item in self._integration.idle_controller.stopped():
-            self._integration.idle_controller.resume(item.project, item.branch)
+        for item in self._controller.stopped():
+            self._controller.resume(item.project, item.branch)
             print(f"resumed {item.branch} after a reboot of {item.member}", flush=True)
 
     def _reachable_environments(self) -> list[BranchEnvironment]:
@@ -122,32 +110,33 @@ class AutoResumeService:
         ):
             # Set this first, so that a failed resume is not retried immediately.
             self._paused_at[item.id] = time.time()
-            self._integration.idle_controller.resume_for_crons(item.project, item.branch)
+            self._controller.resume_for_crons(item.project, item.branch)
             print(f"resumed {item.branch} to run its cron jobs", flush=True)
 
     def _pause_idle(self) -> None:
         if (requested_hosts := router.asked_lately()) is None:
             return
         for item in idle_environments(self._reachable_environments(), requested_hosts, time.time(), self._idle_seconds):
-            self._run_logging_errors(partial(self._pause_if_unused, item))
-
-    def _pause_if_unused(self, item: BranchEnvironment) -> None:
-        if self._integration.idle_controller.rest(item):
-            self._paused_at[item.id] = time.time()
-            print(f"paused {item.branch}: no recent requests", flush=True)
+            with _logging_errors():
+                if self._controller.rest(item):
+                    self._paused_at[item.id] = time.time()
+                    print(f"paused {item.branch}: no recent requests", flush=True)
 
     def resume_host(self, host: str) -> bool:
         """Resume the environment that serves a host name, and return whether its application responds."""
         environment = next((item for item in self._integration.registry.list() if item.serves_host(host)), None)
         if environment is None or environment.state != ACTIVE:
             return False
-        self._integration.idle_controller.resume(environment.project, environment.branch)
-        deadline = time.monotonic() + RESUME_TIMEOUT_SECONDS
-        while not _is_responding(environment):
-            if time.monotonic() > deadline:
-                return False
-            time.sleep(POLL_SECONDS)
-        return True
+        self._controller.resume(environment.project, environment.branch)
+        return wait_until(lambda: _is_responding(environment), RESUME_TIMEOUT_SECONDS, POLL_SECONDS)
+
+
+@contextmanager
+def _logging_errors() -> Iterator[None]:
+    try:
+        yield
+    except TrivetError as error:
+        print(error.message, flush=True)
 
 
 def _is_responding(environment: BranchEnvironment) -> bool:
@@ -163,13 +152,13 @@ def _is_responding(environment: BranchEnvironment) -> bool:
 
 
 class _ResumeHandler(BaseHTTPRequestHandler):
-    service: ClassVar[AutoResumeService]
+    server: AutoResumeService
     protocol_version = "HTTP/1.1"
 
     def _resume_and_redirect(self) -> None:
         host = self.headers.get("Host", "").partition(":")[0].lower()
         try:
-            resumed = self.service.resume_host(host)
+            resumed = self.server.resume_host(host)
         except TrivetError as error:
             print(f"{host}: {error.message}", flush=True)
             resumed = False

@@ -55,14 +55,10 @@ def renew_certificate(*, retry: bool) -> Certificate:
         return certificate
     try:
         record = renew(RECORD_FILE, replace(order, account_key=_account_key()), retry=retry)
-        if not record.is_good(order.subject, time.time()):
-            return replace(certificate, failure=record.failure)
-        return replace(
-            certificate,
-            ends=record.ends,
-            changed=install_certificate(record.pem, CERTIFICATE_FILE),
-            failure=record.failure,
-        )
+        if record.is_good(order.subject, time.time()):
+            changed = install_certificate(record.pem, CERTIFICATE_FILE)
+            certificate = replace(certificate, ends=record.ends, changed=changed)
+        return replace(certificate, failure=record.failure)
     except (AgentError, OSError) as error:
         return replace(certificate, failure=str(error))
 

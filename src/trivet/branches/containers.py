@@ -8,26 +8,19 @@ import math
 import re
 import subprocess
 import time
-import types
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
-from dataclasses import dataclass, replace
-from typing import IO, Any
+from dataclasses import replace
+from typing import IO, Any, NamedTuple
 
 from trivet.branches.state import BranchEnvironment, bridge
 from trivet.containers import id_maps
-from trivet.containers.machine import POOL
 from trivet.containers.shell import run, run_unchecked
-from trivet.model.grid import FIRST
 from trivet.text import read_lines
 
 APPLICATION = "app"
-"""Name of the application container."""
 TEMPLATE_PROJECT = "default"
-"""The Incus project that holds the template containers."""
-COMPLETE_KEY = "user.trivet.made"
-"""Configuration key that marks a template as complete."""
 PREVIOUS_SUFFIX = "--previous"
 """Name suffix of a container while its data is being replaced."""
 COPY_SNAPSHOT = "branch"
@@ -42,24 +35,16 @@ POLL_SECONDS = 0.1
 RETRY_SCRIPT = f'until "$@" >/dev/null 2>&1; do sleep {POLL_SECONDS}; done'
 
 
-@dataclass(frozen=True, slots=True)
-class Limits:
-    """Resource limits of a container. ``cpu_percent`` is a share of one core, and applies only under contention."""
-
-    memory_mib: int
-    cpu_percent: int = 100
-
-
-def base_config(limits: Limits) -> dict[str, str]:
-    """Return the Incus configuration common to all branch containers."""
+def base_config(memory_mib: int) -> dict[str, str]:
     return {
         **id_maps.ISOLATED_CONFIG,
         "security.nesting": "false",
         # Trivet decides which containers run, even after a reboot.
         "boot.autostart": "false",
-        "limits.memory": f"{limits.memory_mib}MiB",
+        "limits.memory": f"{memory_mib}MiB",
         "limits.memory.swap": "false",
-        "limits.cpu.allowance": f"{limits.cpu_percent}%",
+        # A share of one core, which applies only under contention.
+        "limits.cpu.allowance": "100%",
         "limits.processes": str(MAX_PROCESSES),
     }
 
@@ -69,22 +54,30 @@ def incus_command(member: str) -> tuple[str, ...]:
     return ("env", f"INCUS_REMOTE={member}", "incus") if member else ("incus",)
 
 
-def remote_name(member: str) -> str:
-    """Return the Incus remote name of a grid machine, as configured on the first machine."""
-    return member or "local"
+def config_options(config: Mapping[str, str]) -> list[str]:
+    return [part for key, value in config.items() for part in ("--config", f"{key}={value}")]
 
 
-def transfer_options(source: str, target: str) -> list[str]:
-    """Return the options for a copy between grid machines. Data is relayed by the first machine, which reaches both."""
-    return [] if source == target else ["--mode", "relay"]
+class Location(NamedTuple):
+    """A grid machine, and an Incus project on it."""
+
+    member: str
+    project: str
+
+
+def copy_container(source: Location, original: str, target: Location, name: str, *options: str) -> None:
+    """Copy a container or a snapshot. Between machines, data is relayed by the first one, which reaches both."""
+    names = [f"{source.member or 'local'}:{original}", f"{target.member or 'local'}:{name}"]
+    projects = ["--project", source.project, "--target-project", target.project]
+    relay = [] if source.member == target.member else ["--mode", "relay"]
+    id_maps.create_isolated(["incus", "copy", *names, *projects, *options, *relay], target.member)
 
 
 class Containers:
-    """Manages the containers of one branch environment."""
-
     def __init__(self, environment: BranchEnvironment) -> None:
         self._environment = environment
         self._project = environment.incus_project
+        self._location = Location(environment.member, self._project)
         self._client = incus_command(environment.member)
 
     # ---------------------------------------------------------------- creation and removal
@@ -95,7 +88,7 @@ class Containers:
         Args:
             routed: False for a standby replica, whose subnet would conflict with that of the live environment.
         """
-        if run_unchecked([*self._client, "project", "show", self._project]).returncode != 0:
+        if not self._project_exists():
             # The project isolates only containers. Images, profiles and networks are shared with the host.
             shared = ("images", "profiles", "storage.volumes", "storage.buckets", "networks", "networks.zones")
             features = [f"--config=features.{name}=false" for name in shared]
@@ -111,21 +104,24 @@ class Containers:
         elif current.stdout.strip() != address:
             run([*self._client, "network", "set", network, *settings])
 
+    def _project_exists(self) -> bool:
+        return run_unchecked([*self._client, "project", "show", self._project]).returncode == 0
+
     def states(self) -> dict[str, str]:
         """Return the Incus status of each container, such as ``Running``, by name."""
-        if run_unchecked([*self._client, "project", "show", self._project]).returncode != 0:
+        if not self._project_exists():
             return {}
         return {str(row["name"]): str(row["status"]) for row in self._list()}
 
     def _list(self, *, previous: bool = False) -> list[dict[str, Any]]:
         """Return each container's configuration and status. More columns would make Incus query every container."""
-        rows: list[dict[str, Any]] = json.loads(run(self._incus("list", "--format", "json", "--columns", "ns")))
+        rows: list[dict[str, Any]] = json.loads(self._run("list", "--format", "json", "--columns", "ns"))
         return [row for row in rows if row["name"].endswith(PREVIOUS_SUFFIX) == previous]
 
-    def copy_template(self, template: str, name: str, number: int, limits: Limits, init: str) -> None:
+    def copy_template(self, template: str, name: str, number: int, memory_mib: int, init: str) -> None:
         """Create a stopped container from a template, with the IP address that ``number`` selects."""
-        config = {**base_config(limits), "raw.lxc": self._lxc(number, init)}
-        self._copy(template, name, TEMPLATE_PROJECT, self._environment.member, config)
+        options = config_options({**base_config(memory_mib), "raw.lxc": self._lxc(number, init)})
+        copy_container(Location(self._environment.member, TEMPLATE_PROJECT), template, self._location, name, *options)
         self._connect(name, self._environment.address(number))
 
     def copy_from_parent(self, parent: BranchEnvironment, name: str, number: int, init: str) -> None:
@@ -133,27 +129,13 @@ class Containers:
 
         The copy is instant on the parent's machine. Copying to another machine transfers all data.
         """
-        network = {"network": self._environment.bridge, "ipv4.address": self._environment.address(number)}
-        config = {"raw.lxc": self._lxc(number, init)}
-        self._copy(f"{name}/{COPY_SNAPSHOT}", name, parent.incus_project, parent.member, config, network)
-
-    def _copy(
-        self,
-        source: str,
-        name: str,
-        project: str,
-        member: str,
-        config: Mapping[str, str],
-        network: Mapping[str, str] = types.MappingProxyType({}),
-    ) -> None:
-        target = self._environment.member
-        options = [part for key, value in config.items() for part in ("--config", f"{key}={value}")]
-        options += [part for key, value in network.items() for part in ("--device", f"eth0,{key}={value}")]
-        names = [f"{remote_name(member)}:{source}", f"{remote_name(target)}:{name}"]
-        projects = ["--project", project, "--target-project", self._project]
-        id_maps.create_isolated(
-            ["incus", "copy", *names, *projects, *options, *transfer_options(member, target)], target
-        )
+        options = [
+            *("--config", f"raw.lxc={self._lxc(number, init)}"),
+            *("--device", f"eth0,network={self._environment.bridge}"),
+            *("--device", f"eth0,ipv4.address={self._environment.address(number)}"),
+        ]
+        source = Location(parent.member, parent.incus_project)
+        copy_container(source, f"{name}/{COPY_SNAPSHOT}", self._location, name, *options)
 
     def _lxc(self, number: int, init: str) -> str:
         lines = [
@@ -164,23 +146,20 @@ class Containers:
         return "\n".join(lines)
 
     def _connect(self, name: str, address: str) -> None:
-        device = [
-            *("nic", f"network={self._environment.bridge}", "name=eth0"),
-            *(f"ipv4.address={address}", "security.mac_filtering=true"),
-            *("security.ipv4_filtering=true", "security.ipv6_filtering=false"),
-        ]
-        run(self._incus("config", "device", "add", name, "eth0", *device))
+        device = ["nic", f"network={self._environment.bridge}", "name=eth0", f"ipv4.address={address}"]
+        filtering = ["security.mac_filtering=true", "security.ipv4_filtering=true", "security.ipv6_filtering=false"]
+        self._run("config", "device", "add", name, "eth0", *device, *filtering)
 
     def limit_disks(self, sizes_mib: Mapping[str, int]) -> None:
         """Set each container's disk quota to the given MiB plus the allowance for its image."""
         sizes = {str(row["name"]): row["devices"].get("root", {}).get("size") for row in self._list()}
         for name, mebibytes in sizes_mib.items():
             if sizes.get(name) != (size := f"{IMAGE_MIB + mebibytes}MiB"):
-                run(self._incus("config", "device", "set", name, "root", f"size={size}"))
+                self._run("config", "device", "set", name, "root", f"size={size}")
 
     def remove(self) -> None:
         """Remove the containers, the network and the project, if they exist."""
-        if run_unchecked([*self._client, "project", "show", self._project]).returncode == 0:
+        if self._project_exists():
             self.remove_containers()
             self.remove_previous()
             run([*self._client, "project", "delete", self._project])
@@ -196,16 +175,15 @@ class Containers:
         return stopped
 
     def start_one(self, name: str) -> None:
-        run(self._incus("start", name), timeout=120)
+        self._run("start", name)
 
     def stop(self) -> None:
         """Stop the running containers gracefully."""
         running = [name for name, state in self.states().items() if state != "Stopped"]
-        self.run_parallel(running, lambda name: run(self._incus("stop", "--timeout", "60", name), timeout=90))
+        self.run_parallel(running, lambda name: self._run("stop", "--timeout", "60", name, timeout=90))
 
     @staticmethod
     def run_parallel(names: Iterable[str], action: Callable[[str], object]) -> None:
-        """Run an action for several containers in parallel."""
         with ThreadPoolExecutor(max_workers=8) as pool:
             list(pool.map(action, names))
 
@@ -224,7 +202,7 @@ class Containers:
         self.drop_snapshot(name)
         started = time.monotonic()
         with self._frozen(states.get(APPLICATION) == "Running"):
-            self.run_parallel(states, lambda container: run(self._incus("snapshot", "create", container, name)))
+            self.run_parallel(states, lambda container: self._run("snapshot", "create", container, name))
         return time.monotonic() - started
 
     @contextmanager
@@ -232,7 +210,7 @@ class Containers:
         try:
             if is_running:
                 # A process that is blocked in vfork(2) cannot be frozen until its child calls exec or exits.
-                run(self._incus("pause", APPLICATION), timeout=FREEZE_SECONDS)
+                self._run("pause", APPLICATION, timeout=FREEZE_SECONDS)
             yield
         finally:
             if is_running:
@@ -258,9 +236,9 @@ class Containers:
 
     def _complete_snapshots(self) -> dict[str, str]:
         """Return the creation times of the snapshots that exist on every container, sorted by name."""
-        if run_unchecked([*self._client, "project", "show", self._project]).returncode != 0:
+        if not self._project_exists():
             return {}
-        rows = json.loads(run([*self._client, "list", "--project", self._project, "--format", "json"]))
+        rows = json.loads(self._run("list", "--format", "json"))
         rows = [row for row in rows if not row["name"].endswith(PREVIOUS_SUFFIX)]
         per_container = [{item["name"]: item["created_at"] for item in row.get("snapshots") or []} for row in rows]
         common = set.intersection(*map(set, per_container)) if per_container else set()
@@ -268,56 +246,45 @@ class Containers:
 
     def pull_from(self, member: str) -> None:
         """Copy this environment's containers and their snapshots from another machine, incrementally."""
-        source, project = replace(self._environment, member=member), self._project
-        names, target = Containers(source).states(), self._environment.member
+        names = Containers(replace(self._environment, member=member)).states()
         for name in self.states().keys() - names.keys():
-            run(self._incus("delete", "--force", name))
+            self._run("delete", "--force", name)
         for name in names:
-            arguments = [f"{remote_name(member)}:{name}", f"{remote_name(target)}:{name}", "--project", project]
-            command = [
-                "incus",
-                "copy",
-                *arguments,
-                "--target-project",
-                project,
-                "--refresh",
-                *transfer_options(member, target),
-            ]
-            id_maps.create_isolated(command, target)
+            copy_container(Location(member, self._project), name, self._location, name, "--refresh")
 
     def restore(self, name: str) -> None:
         """Restore all containers from a snapshot, and leave them stopped."""
         self.run_parallel(self.states(), lambda container: run_unchecked(self._incus("stop", "--force", container)))
-        self.run_parallel(self.states(), lambda container: run(self._incus("snapshot", "restore", container, name)))
+        self.run_parallel(self.states(), lambda container: self._run("snapshot", "restore", container, name))
 
     def remove_containers(self) -> None:
         """Remove the containers and their data, but keep the project and the network."""
-        self.run_parallel(self.states(), lambda name: run(self._incus("delete", "--force", name), timeout=180))
+        self.run_parallel(self.states(), self._delete)
 
     def set_aside(self) -> dict[str, str]:
         """Stop and rename the containers, so that new ones can take their place. Return their addresses."""
         self.remove_previous()
         self.stop()
         addresses = {
-            name: run(self._incus("config", "device", "get", name, "eth0", "ipv4.address")).strip()
-            for name in self.states()
+            name: self._run("config", "device", "get", name, "eth0", "ipv4.address").strip() for name in self.states()
         }
         for name in addresses:
-            run(self._incus("config", "device", "remove", name, "eth0"))
-            run(self._incus("rename", name, name + PREVIOUS_SUFFIX))
+            self._run("config", "device", "remove", name, "eth0")
+            self._run("rename", name, name + PREVIOUS_SUFFIX)
         return addresses
 
     def restore_previous(self, addresses: Mapping[str, str]) -> None:
         """Replace the containers with those that :meth:`set_aside` renamed, and leave them stopped."""
         self.remove_containers()
         for name, address in addresses.items():
-            run(self._incus("rename", name + PREVIOUS_SUFFIX, name))
+            self._run("rename", name + PREVIOUS_SUFFIX, name)
             self._connect(name, address)
 
     def remove_previous(self) -> None:
-        """Remove the containers that :meth:`set_aside` renamed."""
-        names = [row["name"] for row in self._list(previous=True)]
-        self.run_parallel(names, lambda name: run(self._incus("delete", "--force", name), timeout=180))
+        self.run_parallel([row["name"] for row in self._list(previous=True)], self._delete)
+
+    def _delete(self, name: str) -> None:
+        self._run("delete", "--force", name, timeout=180)
 
     # ---------------------------------------------------------------- files and commands
 
@@ -327,17 +294,16 @@ class Containers:
 
     def mount_directory(self, name: str, device: str, source: str, path: str) -> None:
         """Mount a host directory read-only in a container, unless the device already exists."""
-        devices = run(self._incus("config", "device", "list", name)).split()
-        if device not in devices:
+        if device not in self.devices(name):
             options = ["disk", f"source={source}", f"path={path}", "readonly=true"]
-            run(self._incus("config", "device", "add", name, device, *options))
+            self._run("config", "device", "add", name, device, *options)
 
     def unmount_directory(self, name: str, device: str) -> None:
         """Remove a mount from a container, if it exists."""
         run_unchecked(self._incus("config", "device", "remove", name, device))
 
     def devices(self, name: str) -> list[str]:
-        return run(self._incus("config", "device", "list", name)).split()
+        return self._run("config", "device", "list", name).split()
 
     def run_command(
         self, name: str, command: Sequence[str], *, stdin: str | IO[bytes] = "", seconds: float = 120.0
@@ -388,16 +354,11 @@ class Containers:
     def _exec(self, name: str, command: Sequence[str]) -> list[str]:
         return self._incus("exec", "--force-noninteractive", name, "--", *command)
 
+    def _run(self, *words: str, timeout: float = 120.0) -> str:
+        return run(self._incus(*words), timeout=timeout)
+
     def _incus(self, subcommand: str, *words: str) -> list[str]:
         return [*self._client, subcommand, "--project", self._project, *words]
-
-
-def create_template(name: str, image: str, limits: Limits) -> None:
-    """Create a stopped template container without a network."""
-    config = [part for key, value in base_config(limits).items() for part in ("--config", f"{key}={value}")]
-    id_maps.create_isolated(
-        ["incus", "init", image, name, "--project", TEMPLATE_PROJECT, "--storage", POOL, "--no-profiles", *config]
-    )
 
 
 def running_projects(member: str) -> set[str]:
@@ -408,11 +369,8 @@ def running_projects(member: str) -> set[str]:
 
 def remove_orphans(member: str, known: Collection[BranchEnvironment]) -> None:
     """Remove the Incus projects and networks on a grid machine that belong to none of the ``known`` environments."""
-    incus, projects, networks = (
-        incus_command(member),
-        {item.incus_project for item in known},
-        {item.bridge for item in known},
-    )
+    incus = incus_command(member)
+    projects, networks = {item.incus_project for item in known}, {item.bridge for item in known}
     for project in run([*incus, "project", "list", "--format", "csv", "--columns", "n"]).split("\n"):
         name = project.removesuffix(" (current)")
         if not name.startswith("trivet-") or name in projects:
@@ -423,26 +381,3 @@ def remove_orphans(member: str, known: Collection[BranchEnvironment]) -> None:
     for name in run([*incus, "network", "list", "--format", "csv", "--columns", "n"]).split():
         if re.fullmatch(bridge("[0-9]+"), name) and name not in networks:
             run([*incus, "network", "delete", name])
-
-
-def copy_template_to(name: str, member: str) -> None:
-    """Copy a template from the first machine to another one, where it is marked as incomplete."""
-    command = [
-        "incus",
-        "copy",
-        f"{remote_name(FIRST)}:{name}",
-        f"{remote_name(member)}:{name}",
-        "--project",
-        TEMPLATE_PROJECT,
-    ]
-    id_maps.create_isolated(
-        [
-            *command,
-            "--target-project",
-            TEMPLATE_PROJECT,
-            "--config",
-            f"{COMPLETE_KEY}=false",
-            *transfer_options(FIRST, member),
-        ],
-        member,
-    )

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager
@@ -11,32 +12,35 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+import trivet
 from trivet.branches import packages, solr
-from trivet.branches.agent import update_agent
 from trivet.branches.containers import APPLICATION, Containers
 from trivet.branches.images import DATABASE, IMAGES_BY_TYPE, REDIS, SOLR, USER, image_of
 from trivet.branches.release_cache import ReleaseCache
 from trivet.branches.state import ACTIVE, APPLICATION_NUMBER, CREATING, BranchEnvironment
 from trivet.branches.versions import installable_php, inventory_variables, php_source_of, versions_for_new
-from trivet.changes.deploy.compose import DeployConfiguration, compose
+from trivet.changes.deploy.compose import DeployConfiguration
 from trivet.changes.deploy.database import accounts_script
 from trivet.changes.deploy.preflight import require
 from trivet.changes.deploy.source import CheckedProject, Source, release_store
 from trivet.changes.deploy.steps import page_problem
+from trivet.changes.rollout.agents import PRINT_AGENT_MAIN, expected_agent_main
 from trivet.errors import ChangeHalted, GridError, InputError
 from trivet.model import Environment, Node
+from trivet.node.agent import archive
 from trivet.node.services.application.instance import Instance
 from trivet.node.specs.application import HOOKS, RELEASES
+from trivet.node.specs.host import AGENT_ARCHIVE, AGENT_PROGRAM
 from trivet.node.specs.redis import DATA_DIRECTORY as REDIS_DIRECTORY
 from trivet.node.specs.registry import terms_of
 from trivet.node.specs.solr import ENABLED as SOLR_ENABLED
+from trivet.paths import collection_root
 from trivet.release.build import BuildSettings, Release
 from trivet.release.project.application import Relationship
 from trivet.release.project.services import CONTAINER_ID, Service
 from trivet.release.runtime.versions import check_versions
 
 Log = Callable[[str], None]
-"""Receives one log line."""
 HOOK_SECONDS = 3600.0
 READY_SECONDS = 120.0
 DISK_MIB = 1024
@@ -47,6 +51,17 @@ SERVICES_FILE = "/etc/trivet/services"
 """Lists each service's host and port. Cron jobs start once all of them respond."""
 INTERNAL = "internal"
 """The DNS domain that an environment's containers use for each other, as on Adobe Commerce Cloud."""
+RELEASE_DEVICE_PREFIX = "code-"
+"""Name prefix of the Incus device that mounts a release."""
+INSTALL_AGENT = """
+base64 --decode >"$1.new"
+chmod --reference="$1" "$1.new"
+python3 -I -S "$1.new" compile
+sync --file-system "$1.new"
+mv "$1.new" "$1"
+systemctl try-restart --no-block trivet-cron.service
+"""
+INSTALL_WRAPPER = 'cat >"$1.new"; chmod --reference="$1" "$1.new"; mv "$1.new" "$1"'
 
 
 def as_environment(branch: BranchEnvironment) -> Environment:
@@ -107,24 +122,21 @@ def service_host(service: str) -> str:
 
 def service_endpoint(item: Relationship, service: Service) -> tuple[str, int]:
     """Return the host and port of a relationship. Read-only relationships use the same container."""
-    del item
     return service_host(service.id), IMAGES_BY_TYPE[service.type].port
 
 
 def check_services(opened: CheckedProject, branch: BranchEnvironment) -> None:
     """Reject services with an unsupported type, version or name, and existing services that changed type."""
-    existing = branch.services
     for service in opened.project.services:
-        image = image_of(service)
-        if image is SOLR and service.id not in existing:
+        image, previous_type = image_of(service), branch.services.get(service.id)
+        if image is SOLR and previous_type is None:
             solr.archive()
         if not CONTAINER_ID.fullmatch(service.id):
             raise InputError(
                 f"services.yaml: {service.id} is not a valid container name: use lower-case letters, digits "
                 f"and dashes, and any name except {APPLICATION}"
             )
-        if service.id in existing and IMAGES_BY_TYPE[existing[service.id]] is not image:
-            previous_type = existing[service.id]
+        if previous_type is not None and IMAGES_BY_TYPE[previous_type] is not image:
             raise InputError(
                 f"services.yaml: changing {service.id} from {previous_type} to {service.type} would lose its data",
                 "give the new service another name",
@@ -139,43 +151,25 @@ def disk_quotas(opened: CheckedProject) -> dict[str, int]:
     return {APPLICATION: opened.application.disk_mb or DISK_MIB, **services}
 
 
-def compose_for_branch(
-    branch: BranchEnvironment, opened: CheckedProject, release: Release, variables: Mapping[str, str]
-) -> DeployConfiguration:
-    """Compose the runtime configuration of a release for a branch environment.
-
-    Args:
-        variables: The environment's variables, by their prefixed names such as ``env:NAME``.
-    """
-    environment = as_environment(branch)
-    return compose(
-        environment, opened.project, opened.application, release, opened.tree.directory, variables, service_endpoint
-    )
+def container_numbers(branch: BranchEnvironment) -> dict[str, int]:
+    return {name: number for number, name in enumerate((APPLICATION, *branch.services), APPLICATION_NUMBER)}
 
 
 def hosts_file(branch: BranchEnvironment) -> str:
     """Return ``/etc/hosts`` for all containers. Java needs to resolve its own container's name."""
-    lines = ["127.0.0.1 localhost", f"{branch.address(APPLICATION_NUMBER)} {branch.host}"]
-    numbered = enumerate((APPLICATION, *branch.services), start=APPLICATION_NUMBER)
-    return (
-        "\n".join([*lines, *(f"{branch.address(number)} {service_host(name)} {name}" for number, name in numbered)])
-        + "\n"
-    )
+    lines = [
+        f"{branch.address(number)} {service_host(name)} {name}\n" for name, number in container_numbers(branch).items()
+    ]
+    return f"127.0.0.1 localhost\n{branch.address(APPLICATION_NUMBER)} {branch.host}\n" + "".join(lines)
 
 
 def services_file(branch: BranchEnvironment) -> str:
-    """Return the host and port of each service, one per line."""
     return "".join(f"{service_host(name)} {IMAGES_BY_TYPE[kind].port}\n" for name, kind in branch.services.items())
 
 
-def write_all_host_files(containers: Containers, branch: BranchEnvironment, *, outbound: bool) -> None:
-    containers.run_parallel(
-        (APPLICATION, *branch.services), lambda name: write_host_files(containers, branch, name, outbound)
-    )
-
-
-def write_host_files(containers: Containers, branch: BranchEnvironment, name: str, outbound: bool) -> None:
+def write_host_files(branch: BranchEnvironment, outbound: bool, name: str) -> None:
     """Write a container's hosts file and resolver settings. It gets a name server only with outbound access."""
+    containers = Containers(branch)
     containers.write(name, "/etc/hosts", hosts_file(branch))
     # Without a name server the resolver queries localhost, where nothing listens, so lookups fail immediately.
     containers.write(name, "/etc/resolv.conf", f"nameserver {branch.gateway}\n" if outbound else "")
@@ -190,10 +184,6 @@ def redis_settings(branch: BranchEnvironment, *, persistent: bool) -> str:
         f"bind 0.0.0.0\nport {REDIS.port}\ndir {REDIS_DIRECTORY.default}\nmaxmemory 64mb\n{storage}"
         f"requirepass {branch.secrets['redis_password']}\n"
     )
-
-
-RELEASE_DEVICE_PREFIX = "code-"
-"""Name prefix of the Incus device that mounts a release."""
 
 
 def mounted_releases(containers: Containers) -> list[str]:
@@ -212,27 +202,17 @@ def wait_for_services(containers: Containers, branch: BranchEnvironment) -> None
             )
 
 
-def wait_for_system(containers: Containers, branch: BranchEnvironment) -> None:
+def wait_for_system(branch: BranchEnvironment) -> None:
     """Wait until the application container has started its units, including any previously active release."""
     check = "; ".join(f"systemctl is-active --quiet {unit}" for unit in UNITS)
-    if not containers.wait_until(APPLICATION, ["sh", "-ec", check], READY_SECONDS):
+    if not Containers(branch).wait_until(APPLICATION, ["sh", "-ec", check], READY_SECONDS):
         raise ChangeHalted(f"{branch.branch}: timed out waiting for the application container to start")
 
 
-def _parse_response(output: str) -> dict[str, Any]:
-    try:
-        response: dict[str, Any] = json.loads(output)
-    except ValueError:
-        return {"error": output.strip()}
-    return response
-
-
 class BranchDeployer:
-    """Runs the deploy steps in a branch environment."""
-
-    def __init__(self, branch: BranchEnvironment, containers: Containers, code: ReleaseCache, log: Log) -> None:
+    def __init__(self, branch: BranchEnvironment, code: ReleaseCache, log: Log) -> None:
         self._branch = branch
-        self._containers = containers
+        self._containers = Containers(branch)
         self._code = code
         self._log = log
 
@@ -254,19 +234,21 @@ class BranchDeployer:
         except (GridError, ChangeHalted, InputError) as error:
             self._containers.try_command(APPLICATION, ["trivet-agent", "release", "discard", name], seconds=120)
             if self._branch.release != release.name:
-                self._containers.unmount_directory(APPLICATION, f"{RELEASE_DEVICE_PREFIX}{release.name}")
+                self._unmount(release.name)
             raise ChangeHalted(error.message, f"trivet environment push DIR {self._branch.branch}") from error
         try:
             self._run_hook(instance, HOOKS[1])
         finally:
             self._call_agent("work")
             self._call_agent("retire", name)
-        self._unmount_other_releases(release)
+        for mounted in mounted_releases(self._containers):
+            if mounted != release.name:
+                self._unmount(mounted)
 
     def _prepare(self, release: Release, config: DeployConfiguration) -> None:
         containers, description = self._containers, json.dumps(config.instance.to_dict())
         self._log("Preparing deployment")
-        update_agent(containers, self._log)
+        self._update_agent()
         self._install_php(description)
         code = self._code.unpack(release, config.instance, self._branch.member)
         containers.mount_directory(
@@ -284,6 +266,21 @@ class BranchDeployer:
         for name, cores in config.cores.items():
             solr.configure(containers, name, cores)
         self._check_pages(self._call_agent("prepare", stdin=description), health_page=None)
+
+    def _update_agent(self) -> None:
+        """Replace an outdated agent, which converge does not manage here.
+
+        It may come from an earlier Trivet version, a snapshot or a parent environment.
+        """
+        run = partial(self._containers.run_command, APPLICATION)
+        if run(["python3", "-I", "-S", "-c", PRINT_AGENT_MAIN]).strip() == expected_agent_main():
+            return
+        self._log("  updating the agent")
+        # Install the wrapper first, because the archive's version decides whether the update runs again.
+        wrapper = (collection_root() / "roles" / "agent" / "templates" / "trivet-agent.j2").read_text(encoding="utf-8")
+        run(["sh", "-ec", INSTALL_WRAPPER, "sh", str(AGENT_PROGRAM.default)], stdin=wrapper)
+        encoded_archive = base64.b64encode(archive.build(Path(trivet.__file__).parent)).decode()
+        run(["sh", "-ec", INSTALL_AGENT, "sh", str(AGENT_ARCHIVE.default)], stdin=encoded_archive)
 
     def _install_php(self, description: str) -> None:
         """Install the PHP version and extensions that an instance needs and the container lacks."""
@@ -311,15 +308,15 @@ class BranchDeployer:
         """Run ``trivet-agent release`` in the container, and return its JSON response."""
         command = ["trivet-agent", "release", *words]
         code, output = self._containers.stream_command(APPLICATION, command, on_stderr, stdin=stdin)
-        response = _parse_response(output)
+        try:
+            response: dict[str, Any] = json.loads(output)
+        except ValueError:
+            response = {"error": output.strip()}
         if code != 0:
             raise ChangeHalted(
                 f"{self._branch.branch}: {response.get('error') or f'{words[0]} exited with code {code}'}"
             )
         return response
 
-    def _unmount_other_releases(self, release: Release) -> None:
-        """Unmount all releases except the active one."""
-        for name in mounted_releases(self._containers):
-            if name != release.name:
-                self._containers.unmount_directory(APPLICATION, f"{RELEASE_DEVICE_PREFIX}{name}")
+    def _unmount(self, release: str) -> None:
+        self._containers.unmount_directory(APPLICATION, f"{RELEASE_DEVICE_PREFIX}{release}")

@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
 from dataclasses import replace
 
 from trivet.branches.containers import REPLICA_PREFIX, Containers, remove_orphans
@@ -18,13 +17,9 @@ from trivet.text import format_time
 
 
 class Evacuation(Integration):
-    """Replicates and moves branch environments in a grid of several machines."""
-
     def environments_on(self, member: str) -> list[BranchEnvironment]:
         """Return the active environments on a machine."""
         return [item for item in self.registry.list() if item.state == ACTIVE and item.member == member]
-
-    # ---------------------------------------------------------------- replication
 
     def replicate(self, item: BranchEnvironment, log: Log) -> None:
         """Replicate an environment's data to another machine incrementally.
@@ -32,8 +27,7 @@ class Evacuation(Integration):
         Raises:
             InputError: No other machine is reachable.
         """
-        with self.registry.lock(item.project, item.branch):
-            environment = self.idle_controller.get_active(item.project, item.branch)
+        with self.idle_controller.lock_active(item.project, item.branch) as environment:
             self._replicate_to(environment, self._choose_target(environment), log)
 
     def _choose_target(self, environment: BranchEnvironment) -> str:
@@ -63,24 +57,17 @@ class Evacuation(Integration):
     def _display_name(self, member: str) -> str:
         return self.settings.machines.display_name(member)
 
-    # ---------------------------------------------------------------- moving environments
-
     def relocate(self, item: BranchEnvironment, log: Log) -> None:
         """Move an environment to another machine. If its own machine is unreachable, recover it from its replica.
 
         Raises:
             ChangeHalted: Its machine is unreachable, and it has no usable replica.
         """
-        if self.members.is_reachable(item.member):
-            self._unless_moved(item, lambda environment: self._move(environment, log))
-        else:
-            self._unless_moved(item, lambda environment: self._recover(environment, log))
-
-    def _unless_moved(self, item: BranchEnvironment, action: Callable[[BranchEnvironment], None]) -> None:
+        action = self._move if self.members.is_reachable(item.member) else self._recover
         with self.registry.lock(item.project, item.branch):
             environment = self.registry.get(item.project, item.branch)
             if environment.state == ACTIVE and environment.member == item.member:
-                action(environment)
+                action(environment, log)
 
     def _move(self, environment: BranchEnvironment, log: Log) -> None:
         source, member = environment.member, self._choose_target(environment)
@@ -98,7 +85,10 @@ class Evacuation(Integration):
             raise
         self.registry.save(moved)
         self._provisioner.remove_from(environment, source)
-        self._finish_move(moved)
+        self.members.ensure_quotas(moved.member, print)
+        if not moved.asleep:
+            self.idle_controller.start_containers(moved, used=False)
+        self._release_cache.prune_everywhere()
         log(f"moved {environment.branch}; it was stopped for {time.monotonic() - started:.0f} s")
 
     def _recover(self, environment: BranchEnvironment, log: Log) -> None:
@@ -120,14 +110,6 @@ class Evacuation(Integration):
         )
         self.registry.save(moved)
         self._restore(moved, newest, log)
-
-    def _finish_move(self, moved: BranchEnvironment) -> None:
-        self.members.ensure_quotas(moved.member, print)
-        if not moved.asleep:
-            self.idle_controller.start_containers(moved, used=False)
-        self._release_cache.prune_everywhere()
-
-    # ---------------------------------------------------------------- evacuating machines
 
     def evacuate(self, name: str) -> list[BranchEnvironment]:
         """Stop placing environments on a machine, and return those that :meth:`relocate` must move off it."""

@@ -10,10 +10,11 @@ import sys
 from collections.abc import Callable, Collection, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from itertools import compress
 from pathlib import Path
 from typing import IO
 
-from trivet.branches import host
+from trivet.branches import host, isolation
 from trivet.branches.disks import ensure_quota_accounting
 from trivet.branches.state import BranchEnvironment
 from trivet.containers import forwarding
@@ -28,12 +29,9 @@ from trivet.node.health import formats
 INCUS_PORT = 8443
 CONNECT_TIMEOUT_SECONDS = 2.0
 """Connection timeout after which a machine on the same network counts as unreachable."""
-EVACUATED = "evacuated.json"
 SSH_MULTIPLEXING = "-o ControlMaster=auto -o ControlPersist=60 -o ControlPath=/run/trivet-member-%C"
 """SSH options that reuse one connection for consecutive commands."""
 _MEMORY = re.compile(r"^(\w+): +(\d+) kB$", re.MULTILINE)
-
-Log = Callable[[str], None]
 
 
 class GridHosts:
@@ -41,9 +39,7 @@ class GridHosts:
 
     def __init__(self, machines: Machines, directory: Path) -> None:
         self.machines = machines
-        self._file = directory / "members" / EVACUATED
-
-    # ---------------------------------------------------------------- one machine
+        self._file = directory / "members" / "evacuated.json"
 
     def is_reachable(self, member: str) -> bool:
         """Return whether a machine accepts Incus connections. The first machine is the local one."""
@@ -61,14 +57,9 @@ class GridHosts:
         """Check the environments' machines in parallel, and return those unreachable or no longer in the inventory."""
         members = list({item.member for item in environments} - {FIRST})
         with ThreadPoolExecutor(max_workers=8) as pool:
-            return frozenset(
-                name
-                for name, is_reachable in zip(members, pool.map(self.is_reachable, members), strict=True)
-                if not is_reachable
-            )
+            return frozenset(members) - set(compress(members, pool.map(self.is_reachable, members)))
 
     def require_reachable(self, environment: BranchEnvironment) -> None:
-        """Fail fast with ``ChangeHalted`` if the environment's machine is unreachable."""
         if not self.is_reachable(environment.member):
             raise ChangeHalted(
                 f"{environment.branch} runs on {environment.member}, which is unreachable",
@@ -81,7 +72,7 @@ class GridHosts:
         member, machines = environment.member, self.machines
         neighbours = [address for name, address in machines.others.items() if name != member]
         if member == FIRST:
-            host.isolate_network(environment.bridge, "", *neighbours)
+            isolation.isolate_network(environment.bridge, "", neighbours)
             return
         self._run_action(member, "prepare", environment.bridge, machines.address, *neighbours, machines.address)
         run(["ip", "route", "replace", environment.subnet, "via", machines.others[member]])
@@ -95,8 +86,7 @@ class GridHosts:
         with suppress(GridError):
             self._run_action(environment.member, "forget", environment.bridge, self.machines.address)
 
-    def ensure_quotas(self, member: str, log: Log) -> None:
-        """Ensure quota accounting on a machine, which the containers' disk limits depend on."""
+    def ensure_quotas(self, member: str, log: Callable[[str], None]) -> None:
         if member == FIRST:
             ensure_quota_accounting(log)
         else:
@@ -104,7 +94,6 @@ class GridHosts:
                 log(line)
 
     def unpack(self, member: str, archive: Path, destination: Path, mount_points: Collection[str]) -> None:
-        """Unpack a release on a machine: see :func:`trivet.branches.host.unpack`."""
         with archive.open("rb") as stream:
             if member == FIRST:
                 host.unpack(stream, destination, mount_points)
@@ -128,17 +117,15 @@ class GridHosts:
         node = Node(member, 0, self.machines.others[member], options)
         return list(node_command(node, arguments, terminal=False).words)
 
-    # ---------------------------------------------------------------- all machines
-
     def statuses(self) -> list[MachineState]:
         """Query the memory and evacuation status of all machines in parallel."""
         evacuated = self.evacuated()
+
+        def status(member: str) -> MachineState:
+            return MachineState(member, *self.memory(member), member in evacuated)
+
         with ThreadPoolExecutor(max_workers=8) as pool:
-            memories = list(pool.map(self.memory, self.machines.all))
-        return [
-            MachineState(member, total, free, member in evacuated)
-            for member, (total, free) in zip(self.machines.all, memories, strict=True)
-        ]
+            return list(pool.map(status, self.machines.all))
 
     def memory(self, member: str) -> tuple[int, int]:
         """Return a machine's total and available memory in MiB, or zeros if it is unreachable."""
@@ -167,6 +154,6 @@ class GridHosts:
         return names
 
     def set_evacuated(self, member: str, *, evacuated: bool) -> None:
-        names = {name for name in self.evacuated() if name != member} | ({member} if evacuated else set())
+        names = {*self.evacuated(), member} if evacuated else set(self.evacuated()) - {member}
         self._file.parent.mkdir(parents=True, exist_ok=True)
         replace_file(self._file, json.dumps(sorted(names)))

@@ -25,20 +25,14 @@ DIRECTORY_MODE = 0o755
 """Mode of a release's directories, which the application user in the container does not own."""
 
 
-def isolate_network(bridge: str, router: str, *others: str) -> None:
-    """Apply the isolation rules, and allow an environment's bridge through this machine's firewall.
-
-    Args:
-        router: Address of the machine that runs the router; empty if it is this one.
-        others: Addresses of the other grid machines.
-    """
-    isolation.ensure_rules(router, others)
-    forwarding.allow_bridge(bridge, router)
+def prepare_machine(log: machine.Progress = lambda line: None) -> None:
+    """Install and start what branch environments need on this machine. Idempotent."""
+    machine.prepare(log, isolation.PACKAGES)
 
 
 def _prepare(bridge: str, router: str, *others: str) -> None:
-    machine.prepare(print, isolation.PACKAGES)
-    isolate_network(bridge, router, *others)
+    prepare_machine(print)
+    isolation.isolate_network(bridge, router, others)
 
 
 def unpack(archive: IO[bytes], destination: Path, mount_points: Collection[str]) -> None:
@@ -63,9 +57,8 @@ def _extract(archive: IO[bytes], staged: Path, destination: Path) -> None:
     run(["rm", "-rf", str(staged)])
     try:
         staged.mkdir(parents=True)
-        command = ["tar", "--extract", "--zstd", "--file", "-", "--directory", str(staged)]
-        options = ["--no-same-owner", "--same-permissions"]
-        run([*command, *options], stdin=archive, timeout=900)
+        tar = ["tar", "--extract", "--zstd", "--file", "-", "--directory", str(staged)]
+        run([*tar, "--no-same-owner", "--same-permissions"], stdin=archive, timeout=900)
         staged.chmod(DIRECTORY_MODE)
         # Without a sync, a power failure could leave a directory of empty files that counts as unpacked.
         run(["sync", "--file-system", str(staged)], timeout=900)
@@ -121,7 +114,6 @@ ACTIONS: Mapping[str, Callable[..., None]] = {
 
 
 def main() -> None:
-    """Run the action that the first argument names, with the remaining arguments."""
     action, *arguments = sys.argv[1:]
     try:
         ACTIONS[action](*arguments)

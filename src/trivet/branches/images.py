@@ -18,15 +18,17 @@ from pathlib import Path
 
 from trivet.branches import solr
 from trivet.branches.containers import (
-    COMPLETE_KEY,
     TEMPLATE_PROJECT,
-    Limits,
-    copy_template_to,
-    create_template,
+    Location,
+    base_config,
+    config_options,
+    copy_container,
     incus_command,
 )
+from trivet.containers import id_maps
 from trivet.containers.image import Recipe, ensure_image, is_old
 from trivet.containers.locks import locked
+from trivet.containers.machine import POOL, Progress
 from trivet.containers.shell import run, run_unchecked
 from trivet.errors import InputError
 from trivet.machines.ansible import run_in_container
@@ -42,8 +44,6 @@ from trivet.node.specs.search import ENGINE, HTTP_PORT
 from trivet.paths import collection_root
 from trivet.release.project.services import Service
 
-Progress = Callable[[str], None]
-
 SERVICE_SCRIPT = "/usr/local/sbin/serve"
 """The script that a service container runs under its init process."""
 REDIS_SETTINGS = "/etc/redis/environment.conf"
@@ -51,6 +51,7 @@ SEARCH_JAVA = "/usr/local/lib/trivet-search"
 """Holds the ``bin/java`` wrapper of the ``search`` role. Copies of a container inherit the wrapper's cache."""
 TOOLS = ("iproute2", "netbase", "procps", "tini")
 USER = "app"
+APPLICATION_MEMORY_MIB = 1024
 
 
 def local_port(backend: str) -> int:
@@ -62,6 +63,8 @@ def local_port(backend: str) -> int:
 
 DATABASE_PORT, REDIS_PORT = local_port("db_writer"), local_port("redis_cache_primary")
 PREFIX = "trivet-template-"
+COMPLETE_KEY = "user.trivet.made"
+"""Configuration key that marks a template as complete."""
 LOCKS = Path("/run/trivet-templates")
 SOURCE_SUFFIXES = (".py", ".yml", ".j2")
 
@@ -73,16 +76,14 @@ class ServiceImage:
     Attributes:
         script: Runs the service. The container stops when it exits.
         ready: A command that succeeds in the container once the service responds.
-        package: The search engine package to install, which Debian does not provide.
     """
 
     name: str
     port: int
-    limits: Limits
+    memory_mib: int
     packages: Callable[[Release], tuple[str, ...]]
     script: Callable[[Release], str]
     ready: Callable[[Release], tuple[str, ...]]
-    package: str = ""
 
     def recipe(self, release: Release) -> Recipe:
         written = f"printf '%s' {_shell_quote(self.script(release))} >$1{SERVICE_SCRIPT}"
@@ -94,7 +95,7 @@ class ServiceImage:
 DATABASE = ServiceImage(
     name="database",
     port=DATABASE_PORT,
-    limits=Limits(384),
+    memory_mib=384,
     packages=lambda release: ("mariadb-client", "mariadb-server"),
     script=lambda release: (
         f"""#!/bin/sh
@@ -111,7 +112,7 @@ exec mariadbd --user=mysql --datadir={DATA_DIRECTORY.default} --socket={SOCKET.d
 REDIS = ServiceImage(
     name="redis",
     port=REDIS_PORT,
-    limits=Limits(160),
+    memory_mib=160,
     packages=lambda release: (f"{release.redis_engine}-server", f"{release.redis_engine}-tools"),
     script=lambda release: (
         f"""#!/bin/sh
@@ -131,7 +132,7 @@ exec setpriv --reuid {release.redis_engine} --regid {release.redis_engine} --ini
 SEARCH = ServiceImage(
     name="search",
     port=HTTP_PORT.default,
-    limits=Limits(768),
+    memory_mib=768,
     packages=lambda release: (f"openjdk-{release.java}-jre-headless", "adduser"),
     script=lambda release: (
         f"""#!/bin/sh
@@ -142,12 +143,11 @@ exec setpriv --reuid {ENGINE.default} --regid {ENGINE.default} --init-groups \\
 """
     ),
     ready=lambda release: ("bash", "-c", f"exec 3<>/dev/tcp/127.0.0.1/{HTTP_PORT.default}"),
-    package=ENGINE.default,
 )
 SOLR = ServiceImage(
     name="solr",
     port=local_port("solr"),
-    limits=Limits(640),
+    memory_mib=640,
     packages=lambda release: (f"openjdk-{release.java}-jre-headless", "curl", "python3"),
     script=lambda release: solr.SCRIPT,
     ready=lambda release: ("curl", "--fail", "--silent", "--noproxy", "*", f"{solr.URL}/solr/admin/cores"),
@@ -179,7 +179,7 @@ def ensure_service(
     name = _template_name(image.name, recipe.digest)
     with _template_lock(image.name, progress):
         if not _is_complete(name):
-            _create(name, recipe, image.limits, progress)
+            _create(name, recipe, image.memory_mib, progress)
             _mark_complete(name)
     return _ensure_copied(name, member, progress)
 
@@ -189,12 +189,15 @@ def _with_package(image: ServiceImage, release: Release, progress: Progress) -> 
     base = image.recipe(release)
     if image is SOLR:
         return replace(base, commands=(*solr.install_commands(), *base.commands))
-    if not image.package:
+    if image is not SEARCH:
         return base
-    file = _package_file(image.package, release.opensearch, progress)
-    etc = f"/etc/{image.package}"
+    engine = ENGINE.default
+    # Use the package that the ``grid`` role supplied, or build one as for a lab.
+    supplied = sorted(SEARCH_DIRECTORY.glob(f"{engine}_{release.opensearch}-*.deb"))
+    file = supplied[-1] if supplied else ensure_search_package(progress, release.opensearch)
+    etc = f"/etc/{engine}"
     settings = (
-        f"path.data: /var/lib/{image.package}\\npath.logs: /var/log/{image.package}\\nnetwork.host: 0.0.0.0\\n"
+        f"path.data: /var/lib/{engine}\\npath.logs: /var/log/{engine}\\nnetwork.host: 0.0.0.0\\n"
         f"http.port: {image.port}\\ndiscovery.type: single-node\\nnode.store.allow_mmap: false\\n"
         "indices.breaker.total.use_real_memory: false\\n"
     )
@@ -208,7 +211,7 @@ def _with_package(image: ServiceImage, release: Release, progress: Progress) -> 
         f"cp {file} $1/tmp/engine.deb",
         "chroot $1 dpkg -i /tmp/engine.deb",
         "rm $1/tmp/engine.deb",
-        f"printf '%b' '{settings}' >$1{etc}/{image.package}.yml",
+        f"printf '%b' '{settings}' >$1{etc}/{engine}.yml",
         f"mkdir -p $1{etc}/jvm.options.d",
         f"printf '%b' '{java}' >$1{etc}/jvm.options.d/environment.options",
         f"install -d -m 755 $1{SEARCH_JAVA} $1{SEARCH_JAVA}/bin",
@@ -218,27 +221,11 @@ def _with_package(image: ServiceImage, release: Release, progress: Progress) -> 
     return replace(base, commands=(*commands, *base.commands))
 
 
-def _package_file(engine: str, version: str, progress: Progress) -> Path:
-    """Return the search engine package that the ``grid`` role supplied, or build one as for a lab."""
-    supplied = sorted(SEARCH_DIRECTORY.glob(f"{engine}_{version}-*.deb"))
-    return supplied[-1] if supplied else ensure_search_package(progress, version)
-
-
 def application_recipe(release: Release) -> Recipe:
     """Return the recipe of the application's base image: systemd, and the same PHP and nginx packages as on nodes."""
     php = [f"php{release.php}-{name}" for name in ("cli", "fpm", *MAGENTO_EXTENSIONS)]
-    packages = (
-        "dbus",
-        "nginx",
-        "procps",
-        "python3",
-        "systemd",
-        "systemd-sysv",
-        "iproute2",
-        "logrotate",
-        "netbase",
-        "mariadb-client",
-    )
+    system = ("dbus", "iproute2", "logrotate", "netbase", "procps", "python3", "systemd", "systemd-sysv")
+    clients = ("ca-certificates", "mariadb-client", "openssh-client", "rsync")
     commands = (
         f"chroot $1 useradd --system --create-home --home-dir /var/lib/{USER} --shell /bin/bash {USER}",
         "chroot $1 systemctl disable systemd-networkd systemd-resolved || true",
@@ -246,7 +233,7 @@ def application_recipe(release: Release) -> Recipe:
         " systemd-logind.service apt-daily.timer apt-daily-upgrade.timer man-db.timer e2scrub_all.timer || true",
         ": > $1/etc/machine-id",
     )
-    needed = tuple(sorted({*packages, *php, "ca-certificates", "openssh-client", "rsync"}))
+    needed = tuple(sorted({*system, *clients, *php, "nginx"}))
     return Recipe("application", needed, commands, release=release.name)
 
 
@@ -267,22 +254,22 @@ def _template_name(kind: str, *made_of: str) -> str:
 
 
 def _ensure_copied(name: str, member: str, progress: Progress) -> str:
-    """Copy a template to another grid machine if it is missing there, and return its name."""
     if member == FIRST or _is_complete(name, member):
         return name
     with _template_lock(f"{member}-{name}", progress):
         if not _is_complete(name, member):
             progress(f"copying {name} to {member}")
-            run_unchecked([*incus_command(member), "delete", "--force", name, "--project", TEMPLATE_PROJECT])
-            copy_template_to(name, member)
+            _delete(name, member)
+            source, target = Location(FIRST, TEMPLATE_PROJECT), Location(member, TEMPLATE_PROJECT)
+            copy_container(source, name, target, name, "--config", f"{COMPLETE_KEY}=false")
             _mark_complete(name, member)
     return name
 
 
 def _build_application_template(name: str, recipe: Recipe, progress: Progress) -> None:
-    _create(name, recipe, Limits(1024), progress)
+    _create(name, recipe, APPLICATION_MEMORY_MIB, progress)
     progress("configuring the application template")
-    run(["incus", "start", name, "--project", TEMPLATE_PROJECT])
+    run(_incus(FIRST, "start", name))
     # Listen on all addresses, because each copy of the container gets a different one.
     variables = {
         "trivet_node_id": 1,
@@ -292,7 +279,7 @@ def _build_application_template(name: str, recipe: Recipe, progress: Progress) -
         "application_secret": secrets.token_hex(16),
     }
     run_in_container(name, "integration/application.yml", variables)
-    run(["incus", "stop", name, "--project", TEMPLATE_PROJECT, "--timeout", "60"], timeout=120)
+    run(_incus(FIRST, "stop", name, "--timeout", "60"))
     _mark_complete(name)
 
 
@@ -315,28 +302,33 @@ def _configuration_checksum() -> str:
     return checksum.hexdigest()
 
 
-def _create(name: str, recipe: Recipe, limits: Limits, progress: Progress) -> None:
-    """Create a template container from a recipe, replacing any that a killed command left."""
-    run_unchecked(["incus", "delete", "--force", name, "--project", TEMPLATE_PROJECT])
-    create_template(name, ensure_image(progress, recipe), limits)
+def _create(name: str, recipe: Recipe, memory_mib: int, progress: Progress) -> None:
+    """Create a stopped template container without a network, replacing any that a killed command left."""
+    _delete(name, FIRST)
+    options = ["--storage", POOL, "--no-profiles", *config_options(base_config(memory_mib))]
+    id_maps.create_isolated(_incus(FIRST, "init", ensure_image(progress, recipe), name, *options))
 
 
 def _mark_complete(name: str, member: str = FIRST) -> None:
     """Mark a template as complete, and delete old ones."""
-    run([*incus_command(member), "config", "set", name, "--project", TEMPLATE_PROJECT, f"{COMPLETE_KEY}=true"])
+    run(_incus(member, "config", "set", name, f"{COMPLETE_KEY}=true"))
     # Environments do not depend on the template that they were copied from.
-    for template in json.loads(
-        run([*incus_command(member), "list", f"^{PREFIX}", "--project", TEMPLATE_PROJECT, "--format", "json"])
-    ):
+    for template in json.loads(run(_incus(member, "list", f"^{PREFIX}", "--format", "json"))):
         if is_old(template["created_at"]):
-            run_unchecked(
-                [*incus_command(member), "delete", "--force", template["name"], "--project", TEMPLATE_PROJECT]
-            )
+            _delete(template["name"], member)
 
 
 def _is_complete(name: str, member: str = FIRST) -> bool:
-    result = run_unchecked([*incus_command(member), "config", "get", name, "--project", TEMPLATE_PROJECT, COMPLETE_KEY])
+    result = run_unchecked(_incus(member, "config", "get", name, COMPLETE_KEY))
     return result.returncode == 0 and result.stdout.strip() == "true"
+
+
+def _delete(name: str, member: str) -> None:
+    run_unchecked(_incus(member, "delete", "--force", name))
+
+
+def _incus(member: str, *words: str) -> list[str]:
+    return [*incus_command(member), *words, "--project", TEMPLATE_PROJECT]
 
 
 def _shell_quote(text: str) -> str:

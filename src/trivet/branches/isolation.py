@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from trivet.branches.state import MAX_SUBNETS, SUBNET_PREFIX, bridge
+from trivet.containers import forwarding
 from trivet.containers.egress import CLOUD_METADATA, dns_only_chain
 from trivet.containers.network import GUARD_METRIC
 from trivet.containers.shell import run
@@ -55,7 +56,9 @@ table inet {TABLE} {{
 """
 
 
-def ensure_rules(router: str = "", others: Sequence[str] = ()) -> None:
-    """Load :func:`rules`, and add a route that keeps traffic for deleted environments from leaving this machine."""
+def isolate_network(name: str, router: str, others: Sequence[str]) -> None:
+    """Load :func:`rules`, and allow the bridge ``name`` through this machine's firewall."""
     run(["nft", "-f", "-"], stdin=rules(router, others))
+    # Keep traffic for deleted environments from leaving this machine.
     run(["ip", "route", "replace", "unreachable", ALL_SUBNETS, "metric", GUARD_METRIC])
+    forwarding.allow_bridge(name, router)

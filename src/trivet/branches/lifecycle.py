@@ -11,33 +11,20 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from trivet.branches import isolation, memory
 from trivet.branches.containers import COPY_SNAPSHOT, REPLICA_PREFIX, Containers
-from trivet.branches.deploy import (
-    Log,
-    as_environment,
-    check_before_build,
-    mounted_releases,
-    open_project,
-)
+from trivet.branches.deploy import Log, as_environment, check_before_build, mounted_releases, open_project
 from trivet.branches.grid_hosts import GridHosts
+from trivet.branches.host import prepare_machine
 from trivet.branches.idle_controller import IdleController, memory_limit_mib
 from trivet.branches.names import environment_id
 from trivet.branches.provisioning import Provisioner
 from trivet.branches.release_cache import ReleaseCache
 from trivet.branches.settings import Settings
-from trivet.branches.state import (
-    ACTIVE,
-    CREATING,
-    INACTIVE,
-    BranchEnvironment,
-    Registry,
-)
+from trivet.branches.state import ACTIVE, CREATING, INACTIVE, BranchEnvironment, Registry
 from trivet.branches.variables import reparent, with_variables
 from trivet.branches.versions import check_php, for_branch, has_php, select_versions
 from trivet.changes.deploy.database_compatibility import check_database
 from trivet.changes.deploy.source import Source
-from trivet.containers import machine
 from trivet.errors import InputError
 from trivet.model.labels import label
 from trivet.release.build import BuildSettings
@@ -83,24 +70,23 @@ class Integration:
             TrivetError: The checks, the build or the deploy failed. The previous release stays active, and a partly
                 created environment is removed.
         """
-        machine.prepare(log, isolation.PACKAGES)
+        prepare_machine(log)
         with self.registry.lock(project, branch):
-            environment = self.registry.find(project, branch)
-            if environment is None or environment.state != ACTIVE:
-                self._provisioner.check_active_limit(project, branch)
+            target = self.registry.find(project, branch) or self._draft(project, branch)
+            is_active = target.state == ACTIVE
+            if is_active:
+                self.members.require_reachable(target)
             else:
-                self.members.require_reachable(environment)
-            target = environment or self._draft(project, branch)
+                self._provisioner.check_active_limit(project, branch)
             target.inherited = dict(self._inherited(project))
             with open_project(source, target, log) as opened:
-                if target.state == ACTIVE:
+                if is_active:
                     check_php(target, opened.application)
                 else:
                     select_versions(target, opened.application)
                 settings = for_branch(with_variables(self._builds(project), self.registry.lineage(target)), target)
                 check_before_build(opened, target, settings, log)
                 limits = memory_limit_mib(item.type for item in opened.project.services)
-                is_active = environment is not None and environment.state == ACTIVE
                 member = target.member if is_active else self._provisioner.place_new(limits, None, log, target.id)
                 self.idle_controller.ensure_memory(target, log)
                 release = opened.release(as_environment(target), settings, log)
@@ -108,13 +94,13 @@ class Integration:
                 opened.keep(release)
                 if not is_active or target.asleep:
                     # Other environments may have been resumed during the build.
-                    self.idle_controller.memory.free(member, memory.needed_mib(limits), log, target.id)
+                    self.idle_controller.free_memory(member, limits, log, target.id)
                 begin()
-                if environment is not None and environment.state == ACTIVE:
-                    self._provisioner.add_services(environment, opened, log)
-                    self.idle_controller.start_containers(environment)
-                    self._provisioner.deploy(environment, opened, release, log)
-                    return environment
+                if is_active:
+                    self._provisioner.add_services(target, opened, log)
+                    self.idle_controller.start_containers(target)
+                    self._provisioner.deploy(target, opened, release, log)
+                    return target
                 with self._provisioner.creating(project, branch, None, member) as created:
                     self._provisioner.create_containers(created, opened, log)
                     self._provisioner.deploy(created, opened, release, log)
@@ -126,7 +112,7 @@ class Integration:
         Raises:
             InputError: It already exists, the parent is not active, or too many environments are active.
         """
-        machine.prepare(log, isolation.PACKAGES)
+        prepare_machine(log)
         with self.registry.lock(project, branch):
             existing = self.registry.find(project, branch)
             if existing is not None and existing.state != CREATING:
@@ -150,7 +136,7 @@ class Integration:
 
     def activate(self, project: str, branch: str, log: Log) -> BranchEnvironment:
         """Recreate the containers of an inactive environment, with its own release and its parent's current data."""
-        machine.prepare(log, isolation.PACKAGES)
+        prepare_machine(log)
         with self.registry.lock(project, branch):
             environment = self.registry.get(project, branch)
             if environment.state == ACTIVE:
@@ -175,13 +161,11 @@ class Integration:
                     f"so {environment.branch} starts without its data"
                 )
                 origin = None
-            member = (
-                self._provisioner.place_copy(origin, log, environment.id)
-                if origin
-                else self._provisioner.place_new(
-                    memory_limit_mib(item.type for item in opened.project.services), None, log, environment.id
-                )
-            )
+            if origin is None:
+                limits = memory_limit_mib(item.type for item in opened.project.services)
+                member = self._provisioner.place_new(limits, None, log, environment.id)
+            else:
+                member = self._provisioner.place_copy(origin, log, environment.id)
             with self._provisioner.creating(environment.project, environment.branch, origin, member) as created:
                 if origin is None:
                     self._provisioner.create_containers(created, opened, log)
@@ -194,8 +178,7 @@ class Integration:
 
     def redeploy(self, project: str, branch: str, log: Log) -> BranchEnvironment:
         """Deploy an environment's active release again, including its hooks."""
-        with self.registry.lock(project, branch):
-            environment = self.idle_controller.get_active(project, branch)
+        with self.idle_controller.lock_active(project, branch) as environment:
             self.idle_controller.ensure_memory(environment, log)
             self.idle_controller.start_containers(environment)
             self._provisioner.redeploy(environment, log)
@@ -221,28 +204,27 @@ class Integration:
         Raises:
             InputError: It has no parent, or the parent's services, Debian release or MariaDB series differ.
         """
-        machine.prepare(log, isolation.PACKAGES)
-        with self.registry.lock(project, branch):
-            environment = self.idle_controller.get_active(project, branch)
+        prepare_machine(log)
+        with self.idle_controller.lock_active(project, branch) as environment:
             if environment.parent is None:
                 raise InputError(f"{branch} has no parent to sync from", "trivet environment create NAME PARENT")
-            with self.registry.lock(project, environment.parent):
-                origin = self.idle_controller.get_active(project, environment.parent)
+            with self.idle_controller.lock_active(project, environment.parent) as origin:
                 if origin.debian != environment.debian:
                     raise InputError(
                         f"{branch} has Debian {environment.debian_release.version}, and {origin.branch} has "
                         f"{origin.debian_release.version}: their service data is incompatible"
                     )
+                recreate = f"trivet environment delete {branch}, and trivet environment create {branch} {origin.branch}"
                 if origin.mariadb != environment.mariadb:
                     raise InputError(
                         f"{branch} has MariaDB {environment.mariadb}, and {origin.branch} has {origin.mariadb}",
-                        f"trivet environment delete {branch}, and trivet environment create {branch} {origin.branch}",
+                        recreate,
                     )
                 if origin.services != environment.services:
                     raise InputError(
                         f"{branch} and {origin.branch} have different services: {', '.join(environment.services)}; "
                         f"{', '.join(origin.services)}",
-                        f"trivet environment delete {branch}, and trivet environment create {branch} {origin.branch}",
+                        recreate,
                     )
                 self._replace_data(environment, origin, log)
                 return environment
@@ -274,9 +256,9 @@ class Integration:
             raise InputError(
                 f"{name!r} is not a valid snapshot name: use up to 30 lower-case letters, digits and dashes"
             )
-        machine.prepare(lambda line: None, isolation.PACKAGES)
-        with self.registry.lock(project, branch):
-            containers = Containers(environment := self.idle_controller.get_active(project, branch))
+        prepare_machine()
+        with self.idle_controller.lock_active(project, branch) as environment:
+            containers = Containers(environment)
             if name in containers.snapshots():
                 raise InputError(
                     f"{branch} already has a snapshot named {name}", f"trivet environment snapshot list {branch}"
@@ -293,11 +275,9 @@ class Integration:
 
     def restore(self, project: str, branch: str, name: str, log: Log) -> BranchEnvironment:
         """Restore an environment's data from a snapshot, and redeploy its active release."""
-        machine.prepare(log, isolation.PACKAGES)
-        with self.registry.lock(project, branch):
-            environment = self.idle_controller.get_active(project, branch)
-            containers = Containers(environment)
-            if name not in (snapshots := containers.snapshots()):
+        prepare_machine(log)
+        with self.idle_controller.lock_active(project, branch) as environment:
+            if name not in (snapshots := Containers(environment).snapshots()):
                 raise InputError(f"{branch} has no snapshot {name}; available: {', '.join(snapshots) or 'none'}")
             self.idle_controller.ensure_memory(environment, log)
             log(f"Restoring {branch} from the snapshot taken at {snapshots[name]}")
@@ -314,7 +294,6 @@ class Integration:
             self._provisioner.redeploy(environment, log)
 
     def containers(self, project: str, branch: str) -> dict[str, str]:
-        """Return the Incus status of each container of an environment."""
         return Containers(self.registry.get(project, branch)).states()
 
     def deactivate(self, project: str, branch: str) -> BranchEnvironment:

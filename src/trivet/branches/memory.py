@@ -6,14 +6,9 @@ An overcommitted machine swaps until it stops responding, which blocks all pushe
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterable, Mapping
-from contextlib import suppress
 
-from trivet.branches import router
-from trivet.branches.grid_hosts import GridHosts
-from trivet.branches.state import INACTIVE, BranchEnvironment, Registry
-from trivet.errors import InputError, TrivetError
+from trivet.branches.state import INACTIVE, BranchEnvironment
 
 USAGE_RATIO = 0.4
 """Share of its containers' memory limits that an environment uses (``benchmarks/branch.py``, eight with search)."""
@@ -73,51 +68,3 @@ def fitting_in_memory(
         if not total or not chosen or free_mib(total, total, chosen, needs) >= needs(item):
             chosen.append(item)
     return chosen
-
-
-class MemoryManager:
-    """Frees memory on grid machines by pausing idle environments.
-
-    Args:
-        pause: Pauses an environment unless it is locked or busy, and returns whether it did.
-    """
-
-    def __init__(
-        self, registry: Registry, members: GridHosts, pause: Callable[[BranchEnvironment], bool], needs: MemoryEstimator
-    ) -> None:
-        self._registry = registry
-        self._members = members
-        self._pause = pause
-        self._needs = needs
-
-    def free(self, member: str, needed: int, log: Callable[[str], None], own_id: str) -> None:
-        """Pause idle environments until ``needed`` MiB are free on a machine.
-
-        The check is skipped if no other environment runs there, or if the machine's memory is unknown.
-
-        Args:
-            own_id: ID of the environment that needs the memory. It is not counted, even if a killed command left it.
-
-        Raises:
-            InputError: Memory is still short, and all running environments are in use.
-        """
-        tried: set[str] = set()
-        while running := [item for item in running_on(self._registry.list(), member) if item.id != own_id]:
-            total, available = self._members.memory(member)
-            left = free_mib(total, available, running, self._needs)
-            if left >= needed or not total:
-                return
-            idle = idle_first(running, router.asked_ago(), time.time())
-            item = next((item for item in idle if item.id not in tried), None)
-            if item is None:
-                names = ", ".join(f"{item.project}:{item.branch}" for item in running)
-                raise InputError(
-                    f"{self._members.machines.display_name(member)} has {max(0, left)} MiB of memory left "
-                    "for environments, "
-                    f"but this one needs {needed} MiB; running and in use: {names}",
-                    f"trivet environment pause {running[0].project}:{running[0].branch}",
-                )
-            tried.add(item.id)
-            with suppress(TrivetError):
-                if self._pause(item):
-                    log(f"paused {item.branch} to free memory")

@@ -28,7 +28,6 @@ def check_branch(branch: str) -> str:
 
 
 def check_project(project: str) -> str:
-    """Return the project name, or raise ``InputError`` if it is invalid."""
     if not _PROJECT.fullmatch(project):
         raise InputError(
             f"{project!r} is not a valid project name: use up to 39 lower-case letters, digits and dashes, "
@@ -46,7 +45,3 @@ def environment_id(project: str, branch: str) -> str:
     slug = re.sub(r"[^a-z0-9]+", "-", ascii_name).strip("-")[:SLUG_LENGTH].strip("-") or "branch"
     digest = hashlib.sha256(f"{check_project(project)}\n{branch}".encode()).hexdigest()
     return f"{slug}-{digest[:DIGEST_LENGTH]}"
-
-
-def host_name(environment: str, domain: str) -> str:
-    return f"{environment}.{domain}"

@@ -7,67 +7,57 @@ import time
 from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from trivet.branches import images, memory
+from trivet.branches import images
 from trivet.branches.containers import APPLICATION, Containers
 from trivet.branches.deploy import (
     BranchDeployer,
     Log,
     as_environment,
-    compose_for_branch,
+    container_numbers,
     disk_quotas,
     mounted_releases,
     open_project,
     redis_settings,
+    service_endpoint,
     wait_for_system,
-    write_all_host_files,
     write_host_files,
 )
 from trivet.branches.grid_hosts import GridHosts
-from trivet.branches.idle_controller import APPLICATION_LIMITS, IdleController, memory_limit_mib
+from trivet.branches.idle_controller import IdleController, memory_limit_mib
 from trivet.branches.release_cache import ReleaseCache
 from trivet.branches.settings import Settings
-from trivet.branches.state import (
-    ACTIVE,
-    APPLICATION_NUMBER,
-    INACTIVE,
-    BranchEnvironment,
-    Registry,
-)
+from trivet.branches.state import ACTIVE, APPLICATION_NUMBER, INACTIVE, BranchEnvironment, Registry
 from trivet.branches.variables import variables_of
 from trivet.branches.versions import database_origin, select_versions
+from trivet.changes.deploy.compose import compose
 from trivet.changes.deploy.source import CheckedProject, Source
 from trivet.errors import InputError
 from trivet.model.grid import FIRST, choose_machine
 from trivet.release.build import BuildSettings, Release
 
 
+@dataclass(frozen=True, slots=True)
 class Provisioner:
     """The steps that ``Integration`` operations are built from. The caller must hold the environment's lock."""
 
-    def __init__(
-        self,
-        settings: Settings,
-        registry: Registry,
-        members: GridHosts,
-        sleep: IdleController,
-        code: ReleaseCache,
-        inherited: Callable[[str], Mapping[str, Any]],
-    ) -> None:
-        self._inherited = inherited
-        self._settings, self._registry, self._members = settings, registry, members
-        self._idle_controller, self._release_cache = sleep, code
+    settings: Settings
+    registry: Registry
+    members: GridHosts
+    idle_controller: IdleController
+    release_cache: ReleaseCache
+    inherited: Callable[[str], Mapping[str, Any]]
 
     def check_active_limit(self, project: str, branch: str) -> None:
         """Raise ``InputError`` if a project is at its limit of active environments, counting those being created."""
-        others = [item for item in self._registry.list(project) if item.branch != branch]
+        others = [item for item in self.registry.list(project) if item.branch != branch]
         active = [item.branch for item in others if item.state != INACTIVE]
-        if len(active) >= self._settings.most_active:
+        if len(active) >= self.settings.most_active:
             raise InputError(
-                f"{project} has {len(active)} active environments, and the limit is {self._settings.most_active}: "
+                f"{project} has {len(active)} active environments, and the limit is {self.settings.most_active}: "
                 f"{', '.join(active)}",
                 f"trivet environment deactivate {active[-1]}",
             )
@@ -81,16 +71,15 @@ class Provisioner:
 
         Args:
             needed_mib: The sum of its containers' memory limits.
-            own_id: ID of the new environment.
         """
-        machines = self._settings.machines
-        chosen = choose_machine(self._members.statuses(), needed_mib, preferred) if machines.others else FIRST
+        machines = self.settings.machines
+        chosen = choose_machine(self.members.statuses(), needed_mib, preferred) if machines.others else FIRST
         if preferred not in (None, chosen):
             log(
                 f"{machines.display_name(preferred)} has no capacity for another environment; "
                 f"using {machines.display_name(chosen)}"
             )
-        self._idle_controller.memory.free(chosen, memory.needed_mib(needed_mib), log, own_id)
+        self.idle_controller.free_memory(chosen, needed_mib, log, own_id)
         return chosen
 
     @contextmanager
@@ -98,65 +87,61 @@ class Provisioner:
         self, project: str, branch: str, origin: BranchEnvironment | None, member: str
     ) -> Iterator[BranchEnvironment]:
         """Register a new environment, and mark it active on success. On failure, remove it or leave it inactive."""
-        before = self._registry.find(project, branch)
+        before = self.registry.find(project, branch)
         if before is not None:
             self.remove_containers(before)
-        inherited = dict(self._inherited(project))
+        inherited = dict(self.inherited(project))
         check = partial(self.check_active_limit, project, branch)
-        environment = self._registry.new(project, branch, self._settings.domain, origin, check, member)
+        environment = self.registry.new(project, branch, self.settings.domain, origin, check, member)
         environment.inherited = inherited
         if before is not None:
-            environment.parent, environment.variables, environment.sensitive = (
-                environment.parent or before.parent,
-                before.variables,
-                before.sensitive,
-            )
-            self._registry.save(environment)
+            environment.parent = environment.parent or before.parent
+            environment.variables, environment.sensitive = before.variables, before.sensitive
+            self.registry.save(environment)
         try:
             yield environment
         except BaseException:
             self.remove_containers(environment)
             if before is not None and before.state == INACTIVE:
                 before.index = environment.index
-                self._registry.save(before)
+                self.registry.save(before)
             else:
-                self._registry.remove(environment)
-                self._release_cache.prune_everywhere()
-            self._idle_controller.update_router()
+                self.registry.remove(environment)
+                self.release_cache.prune_everywhere()
+            self.idle_controller.update_router()
             raise
         environment.state = ACTIVE
-        self._registry.save(environment)
+        self.registry.save(environment)
 
     def create_containers(self, environment: BranchEnvironment, opened: CheckedProject, log: Log) -> None:
         """Create and start a project's containers, without data."""
         containers = Containers(environment)
-        self._members.prepare_network(environment)
-        containers.ensure_project(outbound=self._settings.outbound)
-        templates = [service.id for service in opened.project.services]
+        self.members.prepare_network(environment)
+        containers.ensure_project(outbound=self.settings.outbound)
         environment.services = {service.id: service.type for service in opened.project.services}
         select_versions(environment, opened.application)
-        self._registry.save(environment)
-        log(f"Creating environment {environment.branch}: {', '.join([APPLICATION, *templates])}")
+        self.registry.save(environment)
+        log(f"Creating environment {environment.branch}: {', '.join([APPLICATION, *environment.services])}")
         with ThreadPoolExecutor(max_workers=4) as pool:
-            services = pool.map(lambda name: self._create_service(environment, name, log), templates)
+            services = pool.map(lambda name: self._create_service(environment, name, log), environment.services)
             application = images.ensure_application(
                 environment.debian_release, environment.member, lambda line: log(f"  {line}")
             )
-            containers.copy_template(application, APPLICATION, APPLICATION_NUMBER, APPLICATION_LIMITS, "")
+            containers.copy_template(application, APPLICATION, APPLICATION_NUMBER, images.APPLICATION_MEMORY_MIB, "")
             list(services)
-        write_all_host_files(containers, environment, outbound=self._settings.outbound)
+        self._write_host_files(environment)
         containers.start()
-        wait_for_system(containers, environment)
+        wait_for_system(environment)
 
     def _create_service(self, environment: BranchEnvironment, name: str, log: Log) -> None:
         containers, kind = Containers(environment), environment.services[name]
         image = images.IMAGES_BY_TYPE[kind]
-        number = APPLICATION_NUMBER + 1 + list(environment.services).index(name)
+        number = container_numbers(environment)[name]
         release, sources = (
             database_origin(environment) if image is images.DATABASE else (environment.debian_release, ())
         )
         template = images.ensure_service(image, release, environment.member, lambda line: log(f"  {line}"), sources)
-        containers.copy_template(template, name, number, image.limits, images.SERVICE_SCRIPT)
+        containers.copy_template(template, name, number, image.memory_mib, images.SERVICE_SCRIPT)
         if image is images.REDIS:
             persistent = kind.endswith("-persistent")
             containers.write(
@@ -172,29 +157,39 @@ class Provisioner:
         for name in (name for name in wanted if name not in environment.services or name not in existing):
             log(f"Creating service {name}")
             environment.services[name] = wanted[name]
-            self._registry.save(environment)
+            self.registry.save(environment)
             self._create_service(environment, name, log)
-        write_all_host_files(Containers(environment), environment, outbound=self._settings.outbound)
+        self._write_host_files(environment)
+
+    def _write_host_files(self, environment: BranchEnvironment) -> None:
+        write = partial(write_host_files, environment, self.settings.outbound)
+        Containers.run_parallel(container_numbers(environment), write)
 
     def copy(self, origin: BranchEnvironment, environment: BranchEnvironment, log: Log) -> None:
-        """Copy and start the containers of another environment."""
         source, target = Containers(origin), Containers(environment)
-        self._members.prepare_network(environment)
-        environment.services, environment.release, environment.application = (
-            dict(origin.services),
-            origin.release,
-            origin.application,
-        )
+        self.members.prepare_network(environment)
+        environment.services = dict(origin.services)
+        environment.release, environment.application = origin.release, origin.application
         environment.debian, environment.database_series = origin.debian, origin.database_series
         # The copied release may need a source that the inventory no longer has.
         environment.inherited = {**origin.inherited, **environment.inherited}
-        self._registry.save(environment)
+        self.registry.save(environment)
         log(f"Copying the data of {origin.branch}")
         if environment.member != origin.member:
-            self._release_cache.ensure_unpacked(mounted_releases(source), environment.member)
-        numbers = {name: number for number, name in enumerate((APPLICATION, *environment.services), APPLICATION_NUMBER)}
+            self.release_cache.ensure_unpacked(mounted_releases(source), environment.member)
+        numbers = container_numbers(environment)
+
+        def prepare() -> None:
+            target.ensure_project(outbound=self.settings.outbound)
+            # A killed command may have left containers.
+            target.remove_containers()
+
+        def start(name: str) -> None:
+            write_host_files(environment, self.settings.outbound, name)
+            target.start_one(name)
+
         with ThreadPoolExecutor(max_workers=1) as pool:
-            prepared = pool.submit(self._prepare_target, target)
+            prepared = pool.submit(prepare)
             seconds = source.snapshot()
             try:
                 log(f"  {origin.branch} was frozen for {seconds:.1f} s")
@@ -207,40 +202,28 @@ class Provisioner:
                 )
             finally:
                 dropped = pool.submit(source.drop_snapshot)
-            target.run_parallel(numbers, partial(self._start_copy, environment))
+            target.run_parallel(numbers, start)
             dropped.result()
-        wait_for_system(target, environment)
-
-    def _prepare_target(self, target: Containers) -> None:
-        """Create the Incus project and network, and remove any containers that a killed command left."""
-        target.ensure_project(outbound=self._settings.outbound)
-        target.remove_containers()
-
-    def _start_copy(self, environment: BranchEnvironment, name: str) -> None:
-        containers = Containers(environment)
-        write_host_files(containers, environment, name, self._settings.outbound)
-        containers.start_one(name)
+        wait_for_system(environment)
 
     def redeploy(self, environment: BranchEnvironment, log: Log) -> None:
-        """Deploy an environment's active release again."""
         with open_project(Source.built(environment.release), environment, log) as opened:
             self.deploy(environment, opened, opened.release(as_environment(environment), BuildSettings(), log), log)
 
     def deploy(self, environment: BranchEnvironment, opened: CheckedProject, release: Release, log: Log) -> None:
         """Deploy a release to the containers, and update the router."""
         Containers(environment).limit_disks(disk_quotas(opened))
-        self._members.ensure_quotas(environment.member, log)
-        variables = {name: item.value for name, item in variables_of(self._registry.lineage(environment)).items()}
-        with self._release_cache.pinned(environment, [release.name]):
-            BranchDeployer(environment, Containers(environment), self._release_cache, log).apply(
-                release, compose_for_branch(environment, opened, release, variables)
+        self.members.ensure_quotas(environment.member, log)
+        variables = {name: item.value for name, item in variables_of(self.registry.lineage(environment)).items()}
+        with self.release_cache.pinned(environment, [release.name]):
+            target, directory = as_environment(environment), opened.tree.directory
+            config = compose(
+                target, opened.project, opened.application, release, directory, variables, service_endpoint
             )
-            environment.release, environment.application, environment.used = (
-                release.name,
-                release.application,
-                time.time(),
-            )
-        self._idle_controller.update_router()
+            BranchDeployer(environment, self.release_cache, log).apply(release, config)
+            environment.release, environment.application = release.name, release.application
+            environment.used = time.time()
+        self.idle_controller.update_router()
 
     def remove_containers(self, environment: BranchEnvironment) -> None:
         """Remove an environment's containers, network and replica.
@@ -253,7 +236,6 @@ class Provisioner:
             environment.replica = None
 
     def remove_from(self, environment: BranchEnvironment, member: str) -> None:
-        """Remove an environment from one machine, if that machine is reachable."""
-        if self._members.is_reachable(member):
+        if self.members.is_reachable(member):
             Containers(on_member := replace(environment, member=member)).remove()
-            self._members.remove_network(on_member)
+            self.members.remove_network(on_member)

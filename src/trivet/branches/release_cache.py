@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 from collections.abc import Collection, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager
+from dataclasses import dataclass
 from pathlib import Path
 
 from trivet.branches import host
@@ -19,26 +20,24 @@ from trivet.node.services.application.instance import Instance
 from trivet.node.specs.application import HOME
 from trivet.release.build import Release
 
-GLOBAL_LOCK = ".all"
-"""Name of the lock that covers all releases."""
 MOUNT_POINTS_FILE = "folders.json"
-"""The file in a release's directory that lists its mount points."""
 KEPT_ARCHIVES = 10
 """Archives retained per application, so that an unused release can be deployed again without a build."""
 RECENT_USE_SECONDS = 3600.0
 """Archives used this recently are retained, because a cluster deploy may still be uploading them."""
 
 
+@dataclass(frozen=True, slots=True)
 class ReleaseCache:
     """A directory of unpacked releases, at the same path on each grid machine."""
 
-    def __init__(self, folder: Path, registry: Registry, members: GridHosts) -> None:
-        self.folder = folder
-        self._registry = registry
-        self._members = members
+    folder: Path
+    registry: Registry
+    members: GridHosts
 
-    def _lock(self, name: str) -> AbstractContextManager[None]:
-        return fifo_lock(self.folder / name, lambda: None)
+    def _lock(self) -> AbstractContextManager[None]:
+        """Lock all releases."""
+        return fifo_lock(self.folder / ".all", lambda: None)
 
     @contextmanager
     def pinned(self, environment: BranchEnvironment, names: Collection[str]) -> Iterator[None]:
@@ -46,38 +45,35 @@ class ReleaseCache:
 
         On failure they stay protected until the next deploy, because the new release may already be active.
         """
-        with self._lock(GLOBAL_LOCK):
+        with self._lock():
             environment.needed += names
-            self._registry.save(environment)
+            self.registry.save(environment)
         yield
         environment.needed = []
-        self._registry.save(environment)
+        self.registry.save(environment)
         self.prune()
         self.prune_on(environment.member)
 
     def prune(self) -> None:
         """Remove unused releases. Do nothing while a state file is unreadable, since it could refer to any of them."""
-        if self._registry.damaged():
+        if self.registry.damaged():
             return
-        with self._lock(GLOBAL_LOCK):
-            environments = self._registry.list()
+        with self._lock():
+            environments = self.registry.list()
             host.mark_unused(self.folder, _releases_in_use(environments, FIRST))
             # Retain the archives of inactive environments, which are unpacked again on activation.
-            archives = {
-                name for member in self._members.machines.all for name in _releases_in_use(environments, member)
-            }
+            archives = {name for member in self.members.machines.all for name in _releases_in_use(environments, member)}
             release_store().keep(KEPT_ARCHIVES, archives | {item.release for item in environments}, RECENT_USE_SECONDS)
         host.sweep(self.folder)
 
     def prune_on(self, member: str) -> None:
-        """Remove unused releases from another machine."""
-        if member != FIRST and not self._registry.damaged():
-            with self._lock(GLOBAL_LOCK):
-                self._members.prune_releases(member, self.folder, _releases_in_use(self._registry.list(), member))
+        if member != FIRST and not self.registry.damaged():
+            with self._lock():
+                self.members.prune_releases(member, self.folder, _releases_in_use(self.registry.list(), member))
 
     def prune_everywhere(self) -> None:
         self.prune()
-        for member in self._members.machines.others:
+        for member in self.members.machines.others:
             self.prune_on(member)
 
     def unpack(self, release: Release, instance: Instance, member: str) -> Path:
@@ -85,23 +81,22 @@ class ReleaseCache:
         mount_points = [f"app/{Path(mount.target).relative_to(HOME)}" for mount in instance.mounts]
         if _mount_points_of(release) != mount_points:
             replace_file(release.directory / MOUNT_POINTS_FILE, json.dumps(mount_points))
-        self._members.unpack(member, release.archive, destination := self.folder / release.name, mount_points)
+        self.members.unpack(member, release.archive, destination := self.folder / release.name, mount_points)
         return destination
 
     def unpack_for_replica(self, environment: BranchEnvironment, names: Collection[str]) -> None:
         """Unpack releases on the replica machine, because Incus rejects a container with a missing mount source."""
-        with self._lock(GLOBAL_LOCK):
+        with self._lock():
             environment.replicated_releases = sorted({*environment.replicated_releases, *names})
-            self._registry.save(environment)
+            self.registry.save(environment)
         self.ensure_unpacked(names, str(environment.replica))
 
     def ensure_unpacked(self, names: Collection[str], member: str) -> None:
-        """Unpack previously deployed releases on a machine."""
         for name in names:
             if member == FIRST and (self.folder / name).is_dir():
                 continue
             release = release_store().get(name)
-            self._members.unpack(member, release.archive, self.folder / name, _mount_points_of(release))
+            self.members.unpack(member, release.archive, self.folder / name, _mount_points_of(release))
 
 
 def _mount_points_of(release: Release) -> list[str]:
@@ -112,7 +107,6 @@ def _mount_points_of(release: Release) -> list[str]:
 
 
 def _releases_in_use(environments: Iterable[BranchEnvironment], member: str) -> set[str]:
-    """Return the releases that a machine must retain."""
     releases: set[str] = set()
     for item in environments:
         if item.member == member:

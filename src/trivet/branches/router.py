@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import re
 import socket
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
@@ -26,9 +26,9 @@ _KEY_AND_EXPIRY = re.compile(r"\bkey=(\S+)(?:.*?\bexp=(\d+))?")
 _EXPIRE = re.compile(r"^\s*stick-table type string .*\bexpire (\d+)m\b", re.MULTILINE)
 
 
-def login(folder: Path = FOLDER) -> str | None:
+def login() -> str | None:
     """Return the router's HTTP credentials as ``name:password``, or None if it requires none."""
-    file = folder / "login"
+    file = FOLDER / "login"
     return file.read_text(encoding="utf-8") if file.is_file() else None
 
 
@@ -67,7 +67,7 @@ def update_maps(environments: Iterable[BranchEnvironment], folder: Path = FOLDER
 def asked_lately(control: Path = SOCKET) -> frozenset[str] | None:
     """Return the recently requested hosts, or None if the router does not respond."""
     try:
-        return frozenset(_KEY.findall(_send(control, [f"show table {TABLE}"])))
+        return frozenset(_KEY.findall(_send(control, f"show table {TABLE}")))
     except OSError:
         return None
 
@@ -76,7 +76,7 @@ def asked_ago(control: Path = SOCKET, configuration: Path = HAPROXY_FILE.default
     """Return the seconds since each host's last request, or an empty dict if the router does not respond."""
     try:
         expiry = _EXPIRE.search(configuration.read_text(encoding="utf-8"))
-        table = _send(control, [f"show table {TABLE}"])
+        table = _send(control, f"show table {TABLE}")
     except OSError:
         return {}
     expiry_seconds = int(expiry[1]) * 60.0 if expiry else 0.0
@@ -87,16 +87,16 @@ def asked_ago(control: Path = SOCKET, configuration: Path = HAPROXY_FILE.default
     }
 
 
-def forget(host: str, control: Path = SOCKET) -> None:
+def forget(host: str) -> None:
     """Remove a host from the table of recent requests."""
     with suppress(OSError):
-        _send(control, [f"clear table {TABLE} key {host}"])
+        _send(SOCKET, f"clear table {TABLE} key {host}")
 
 
 def _replace_map(path: Path, text: str, control: Path) -> None:
     """Replace a map atomically in the running router (see *prepare map* in HAProxy's management guide)."""
     try:
-        response = _send(control, [f"prepare map {path}"])
+        response = _send(control, f"prepare map {path}")
     except OSError:
         # The router is not running, and will read the file when it starts.
         return
@@ -106,17 +106,15 @@ def _replace_map(path: Path, text: str, control: Path) -> None:
     version = match[1]
     added = [f"add map @{version} {path} <<\n{text}"] if text else []
     for command in (*added, f"commit map @{version} {path}"):
-        if problem := _send(control, [command]).strip():
+        if problem := _send(control, command).strip():
             raise GridError(f"the router rejected {path}: {problem}", "systemctl restart haproxy")
 
 
-def _send(control: Path, lines: Sequence[str]) -> str:
+def _send(control: Path, command: str) -> str:
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
         connection.settimeout(TIMEOUT_SECONDS)
         connection.connect(str(control))
-        connection.sendall(("\n".join(lines) + "\n").encode())
+        connection.sendall(f"{command}\n".encode())
         connection.shutdown(socket.SHUT_WR)
-        response = b""
-        while chunk := connection.recv(65536):
-            response += chunk
-    return response.decode(errors="replace")
+        with connection.makefile("rb") as response:
+            return response.read().decode(errors="replace")

@@ -44,7 +44,6 @@ def archive() -> Path:
 
 
 def install_commands() -> tuple[str, ...]:
-    """Return the recipe commands that install Solr in an image."""
     file = archive()
     return (
         # Changes the recipe's hash when the archive is replaced under the same name.

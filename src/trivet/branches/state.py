@@ -13,7 +13,7 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
-from trivet.branches.names import environment_id, host_name
+from trivet.branches.names import environment_id
 from trivet.containers.locks import fifo_lock
 from trivet.errors import InputError, LeaseHeld
 from trivet.model.grid import FIRST
@@ -29,7 +29,7 @@ LINKS = Path("/sys/class/net")
 """Lists this machine's network interfaces, which may include bridges from another registry."""
 APPLICATION_NUMBER = 1
 """The application container's number in its subnet. Services get the following numbers."""
-SECRET_BYTES = 24
+SECRET_NAMES, SECRET_BYTES = ("application_key", "redis_password"), 24
 LOCK_TIMEOUT_SECONDS = 600.0
 ACTIVE, INACTIVE, CREATING = "active", "inactive", "making"
 
@@ -99,7 +99,7 @@ class BranchEnvironment:
 
     @property
     def host(self) -> str:
-        return host_name(self.id, self.domain)
+        return f"{self.id}.{self.domain}"
 
     def serves_host(self, host: str) -> bool:
         """Return whether a host name is its own or a subdomain of it. Routes may define several hosts."""
@@ -127,7 +127,6 @@ class BranchEnvironment:
         return f"http://{self.address(APPLICATION_NUMBER)}:{NGINX_PORT.default}/"
 
     def address(self, number: int) -> str:
-        """Return the IP address of the container with this number."""
         return f"{SUBNET_PREFIX}.{self.index}.{10 + number}"
 
     def to_dict(self) -> dict[str, Any]:
@@ -147,11 +146,6 @@ def bridge(index: object) -> str:
     return f"trivet-e{index}"
 
 
-def new_secrets() -> dict[str, str]:
-    """Generate the secrets for an environment without a parent."""
-    return {name: secrets.token_urlsafe(SECRET_BYTES) for name in ("application_key", "redis_password")}
-
-
 _INDEX = re.compile(r'"index": (\d+)')
 
 
@@ -166,12 +160,9 @@ class Registry:
         environments = []
         for path in self.directory.glob("*.json"):
             with suppress(InputError):
-                if (item := _read(path)) is not None:
+                if (item := _read(path)) and (not project or item.project == project):
                     environments.append(item)
-        return sorted(
-            (item for item in environments if not project or item.project == project),
-            key=lambda item: (item.project, item.branch),
-        )
+        return sorted(environments, key=lambda item: (item.project, item.branch))
 
     def damaged(self) -> dict[Path, str]:
         """Return the error for each unreadable state file. While any exist, nothing they might refer to is removed."""
@@ -184,7 +175,6 @@ class Registry:
         return errors
 
     def find(self, project: str, branch: str) -> BranchEnvironment | None:
-        """Return a branch's environment, or None if it has none."""
         return _read(self._file(environment_id(project, branch)))
 
     def get(self, project: str, branch: str) -> BranchEnvironment:
@@ -236,7 +226,9 @@ class Registry:
                 id=environment_id(project, branch),
                 parent=parent.branch if parent else None,
                 state=CREATING,
-                secrets=dict(parent.secrets) if parent else new_secrets(),
+                secrets=dict(parent.secrets)
+                if parent
+                else {name: secrets.token_urlsafe(SECRET_BYTES) for name in SECRET_NAMES},
                 created=time.time(),
                 member=member,
             )
@@ -250,7 +242,6 @@ class Registry:
         replace_file(path, json.dumps(asdict(environment), indent=2) + "\n", PRIVATE)
 
     def remove(self, environment: BranchEnvironment) -> None:
-        """Delete an environment's state file."""
         self._file(environment.id).unlink(missing_ok=True)
 
     def lock(self, project: str, branch: str, seconds: float = LOCK_TIMEOUT_SECONDS) -> AbstractContextManager[None]:
@@ -275,13 +266,11 @@ class Registry:
 
 
 def _index_in(damaged: Path) -> int:
-    """Extract the subnet index from a damaged state file, or return 0 if there is none."""
     match = _INDEX.search(damaged.read_text(encoding="utf-8", errors="replace"))
     return int(match[1]) if match else 0
 
 
 def _read(path: Path) -> BranchEnvironment | None:
-    """Read a state file, or return None if it does not exist."""
     try:
         data = formats.BRANCH.checked(json.loads(path.read_text(encoding="utf-8")))
         return BranchEnvironment(**formats.known_keys(BranchEnvironment, data))

@@ -17,7 +17,6 @@ class Variable:
 
     Attributes:
         name: ``NAME``, ``env:NAME`` or ``php:NAME``, as on Adobe Commerce Cloud.
-        value: The variable's value.
         sensitive: Whether the value is hidden from output.
         origin: The branch that defines it.
     """

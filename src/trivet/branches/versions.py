@@ -49,7 +49,6 @@ def inventory_variables(branch: BranchEnvironment) -> dict[str, Any]:
 
 
 def php_source_of(branch: BranchEnvironment) -> PackageSource | None:
-    """Return the project's PHP package source for the branch's Debian release."""
     return php_source(inventory_variables(branch), Path(branch.id))
 
 
@@ -59,12 +58,10 @@ def installable_php(branch: BranchEnvironment) -> tuple[str, ...]:
 
 
 def has_php(branch: BranchEnvironment, application: Application) -> bool:
-    """Return whether the application's PHP version can be installed in a branch's containers."""
     return application.runtime != "php" or application.version in installable_php(branch)
 
 
 def check_php(branch: BranchEnvironment, application: Application) -> None:
-    """Raise ``InputError`` if the application's PHP version cannot be installed in a branch's existing containers."""
     if not has_php(branch, application):
         versions = " or ".join(installable_php(branch))
         raise InputError(
@@ -121,7 +118,6 @@ def database_origin(branch: BranchEnvironment) -> tuple[debian.Release, tuple[Pa
 
 
 def for_branch(settings: BuildSettings, branch: BranchEnvironment) -> BuildSettings:
-    """Adapt the project's build settings to a branch's Debian release and database."""
     return replace(
         settings,
         php_source=php_source_of(branch),

@@ -2,12 +2,14 @@
 from __future__ import annotations
 
 import re
+from pathlib import Path
 
 import pytest
 from hypothesis import assume, given
 from hypothesis import strategies as st
 
-from trivet.branches.names import check_branch, environment_id, host_name
+from trivet.branches.names import check_branch, environment_id
+from trivet.branches.state import Registry
 from trivet.errors import InputError
 
 LABEL = re.compile(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?")
@@ -72,5 +74,6 @@ def test_rejects_invalid_project_names(project: str) -> None:
         environment_id(project, "main")
 
 
-def test_host_is_a_subdomain() -> None:
-    assert host_name("main-1234567", "shops.example") == "main-1234567.shops.example"
+def test_host_is_a_subdomain(tmp_path: Path) -> None:
+    environment = Registry(tmp_path).new("shop", "main", "shops.example", None)
+    assert environment.host == f"{environment_id('shop', 'main')}.shops.example"
