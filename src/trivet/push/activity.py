@@ -61,7 +61,6 @@ class Record:
 
     @property
     def summary(self) -> str:
-        """A one-line description, with the start time and the user."""
         start_time = time.strftime("%H:%M UTC", time.gmtime(self.began))
         return f"{self.kind} {self.id} of {self.project} to {self.environment}, started at {start_time} by {self.by}"
 
@@ -70,7 +69,6 @@ class Activity:
     """A running activity.
 
     Args:
-        directory: Where all activities are stored.
         output: Also receives each log line.
     """
 
@@ -87,27 +85,23 @@ class Activity:
     def begin(
         cls, directory: Path, output: Callable[[str], None], *, kind: str, project: str, push: Push, by: str
     ) -> Activity:
-        """Start a new activity."""
         directory.mkdir(parents=True, exist_ok=True, mode=0o700)
         now = time.time()
         name = new_activity_id(now)
         return cls(directory, Record(name, kind, project, **asdict(push), by=by, state=RUNNING, began=now), output)
 
     def line(self, text: str) -> None:
-        """Append a line to the log and pass it to the output."""
         self._log.write(text + "\n")
         self._log.flush()
         self._output(text)
 
     def end(self, state: str, outcome: str) -> None:
-        """Record the outcome and close the log."""
         self.record.state, self.record.verdict, self.record.ended = state, outcome, time.time()
         save(self._directory, self.record)
         self._log.close()
 
 
 def new_activity_id(now: float) -> str:
-    """Return a new id for an activity that starts at ``now``."""
     return f"{time.strftime('%Y%m%d-%H%M%S', time.gmtime(now))}-{secrets.token_hex(2)}"
 
 
@@ -158,12 +152,10 @@ def _read(path: Path) -> Record:
 
 
 def read_log(directory: Path, name: str) -> str:
-    """Return an activity's log, or raise an InputError."""
     if name not in activity_ids(directory):
         raise InputError(f"there is no activity {name}", "trivet activity list")
     return (directory / f"{name}.log").read_text(encoding="utf-8")
 
 
 def to_dict(record: Record) -> dict[str, Any]:
-    """Return the public fields as JSON-serializable data."""
     return {key: value for key, value in asdict(record).items() if key not in ("request", "process")}

@@ -14,12 +14,11 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 
 from trivet.errors import ChangeHalted, InputError
-from trivet.model.roles import USER_VARIABLE, encode_user
+from trivet.push.command import git_environment
 from trivet.push.refs import BRANCH
 
 GIT_SECONDS = 120.0
 SHOWN_COMMITS = 50
-PATH = "/usr/local/bin:/usr/bin:/bin"
 UPSTREAM_REFS = "refs/origin/"
 """The last fetched branches of the upstream repository. Hidden from clients."""
 EMAIL_DOMAIN = "trivet.invalid"
@@ -45,7 +44,6 @@ class Branches:
         self._variables = variables or {}
 
     def commit(self, branch: str) -> str | None:
-        """Return a branch's commit, or None if the branch does not exist."""
         completed = self._git("rev-parse", "--verify", "--quiet", "--end-of-options", f"{BRANCH}{branch}")
         return completed.stdout.strip() if completed.returncode == 0 else None
 
@@ -102,9 +100,8 @@ class Branches:
 
     def _push(self, refspec: str, on_line: LineCallback) -> bool:
         """Push to this same repository, which triggers the deploy hook. Return whether the push was accepted."""
-        arguments = ["push", "--porcelain", ".", refspec]
         with subprocess.Popen(
-            self._git_argv(*arguments),
+            self._git_argv("push", "--porcelain", ".", refspec),
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.PIPE,
@@ -157,21 +154,12 @@ class Branches:
         )
 
     def _git_argv(self, *words: str) -> list[str]:
-        identity = {
-            f"GIT_{role}_{key}": value for role in ("AUTHOR", "COMMITTER") for key, value in self._identity().items()
-        }
-        environment = {
-            "PATH": PATH,
-            "HOME": "/",
-            "LANG": "C.UTF-8",
-            USER_VARIABLE: encode_user(self._user),
-            **identity,
-            **self._variables,
-        }
+        email = self._user if "@" in self._user else f"{self._user}@{EMAIL_DOMAIN}"
+        environment = git_environment({}, self._user)
+        for role in ("AUTHOR", "COMMITTER"):
+            environment |= {f"GIT_{role}_NAME": self._user, f"GIT_{role}_EMAIL": email}
+        environment |= self._variables
         variables = [f"{name}={value}" for name, value in environment.items()]
         owner = self._repository.stat().st_uid
         become = [] if owner == os.geteuid() else ["runuser", "-u", pwd.getpwuid(owner).pw_name, "--"]
         return [*become, "env", "-i", *variables, "git", "-C", str(self._repository), *words]
-
-    def _identity(self) -> dict[str, str]:
-        return {"NAME": self._user, "EMAIL": self._user if "@" in self._user else f"{self._user}@{EMAIL_DOMAIN}"}

@@ -15,8 +15,6 @@ HOOK_STEPS = (DeployStep.STATIC, DeployStep.HOOK, DeployStep.POST_DEPLOY)
 
 
 class DeployLogger:
-    """A listener that writes a deploy's events to the push log."""
-
     def __init__(self, application: str, on_line: Callable[[str], None]) -> None:
         self._on_line = on_line
         self._step = ""
@@ -47,7 +45,6 @@ class DeployLogger:
 
 
 def configuration_lines(project: Project, applications: Sequence[Application]) -> Iterator[str]:
-    """Yield the log section that lists the environment's applications and services."""
     yield "  Environment configuration"
     for application in applications:
         yield f"    {application.name} (type: {application.runtime}:{application.version}{_disk(application.disk_mb)})"
@@ -60,7 +57,6 @@ def _disk(megabytes: int | None) -> str:
 
 
 def route_lines(project: Project, domains: Sequence[str], environment: str) -> Iterator[str]:
-    """Yield the log section that lists the environment's routes."""
     yield "  Environment routes"
     for route in environment_routes(project, domains, environment):
         if route.type == "redirect":

@@ -4,8 +4,8 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
+from contextlib import AbstractContextManager
 from pathlib import Path
 
 from trivet.containers.locks import fifo_lock
@@ -14,14 +14,12 @@ from trivet.push.activity import DONE, RUNNING, Record, activities
 
 POLL_SECONDS = 0.5
 LOOKUP_INTERVAL_SECONDS = 5.0
-"""How often to look up which activity is ahead in the queue."""
-LineCallback = Callable[[str], None]
 
 
 class Queue:
     """Make a push wait for other changes. LeaseHeld is raised once all waits together exceed ``seconds``."""
 
-    def __init__(self, directory: Path, environment: str, seconds: float, on_line: LineCallback) -> None:
+    def __init__(self, directory: Path, environment: str, seconds: float, on_line: Callable[[str], None]) -> None:
         self._directory = directory
         self._environment = environment
         self._on_line = on_line
@@ -31,11 +29,9 @@ class Queue:
         self._blocker = ""
         self._next_lookup = 0.0
 
-    @contextmanager
-    def lock(self, activity_id: str) -> Iterator[None]:
+    def lock(self, activity_id: str) -> AbstractContextManager[None]:
         """Hold the environment's push lock, which is granted in order of arrival."""
-        with fifo_lock(self._directory / f"{self._environment}.turn", lambda: self._wait_for_another(activity_id)):
-            yield
+        return fifo_lock(self._directory / f"{self._environment}.turn", lambda: self._wait_for_another(activity_id))
 
     def wait_for(self, holder: Callable[[], str | None]) -> None:
         """Wait until ``holder``, which describes the blocking change, returns None."""
@@ -58,9 +54,9 @@ class Queue:
             self._last_reported = blocker
 
     def _describe_blocker(self, activity_id: str) -> str:
-        running = [item for item in activities(self._directory, self._environment) if item.state == RUNNING]
-        others = sorted((item for item in running if item.id != activity_id), key=lambda item: item.began)
-        return others[0].summary if others else f"another push to {self._environment}"
+        records = activities(self._directory, self._environment)
+        others = [item for item in records if item.state == RUNNING and item.id != activity_id]
+        return min(others, key=lambda item: item.began).summary if others else f"another push to {self._environment}"
 
 
 def find_superseding_push(current: Record, others: list[Record]) -> Record | None:

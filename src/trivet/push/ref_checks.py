@@ -29,14 +29,13 @@ def check_refs(bare_repository: Path, refs: Collection[Ref], quarantine: str) ->
     """Raise an InputError for conflicting ref names, a branch that is not at a commit, or a shallow history.
 
     Args:
-        bare_repository: The project's repository.
         quarantine: The directory with the pushed objects, as Git passes it to the hook; empty if there is none.
     """
     existing = Branches(bare_repository, "").refs()
     # Git applies deletions first, so a single push can rename a branch.
     remaining = existing.keys() - {ref.name for ref in refs if ref.deleted}
-    check_ref_names([ref.name for ref in refs if ref.created and not ref.deleted], remaining)
     updates = [ref for ref in refs if not ref.deleted]
+    check_ref_names([ref.name for ref in updates if ref.created], remaining)
     boundary = _shallow_boundary(bare_repository, quarantine)
     with repository.open_objects(bare_repository, quarantine) as objects:
         for ref in updates:

@@ -79,19 +79,15 @@ def resolve_push(refs: Iterable[Ref], project: Project) -> Push | None:
 def _resolve_ref(ref: Ref, project: Project) -> Push | None:
     if ref.name.startswith(TAG):
         return None
-    branch = ref.name.removeprefix(BRANCH)
-    environment = project.branches.get(branch) if ref.name.startswith(BRANCH) else None
-    if environment is not None and ref.deleted:
-        raise InputError(f"cannot delete {branch}: it is the branch of the environment {environment}")
-    if environment is None and ref.deleted:
+    branch, is_branch = ref.name.removeprefix(BRANCH), ref.name.startswith(BRANCH)
+    environment = project.branches.get(branch) if is_branch else None
+    if ref.deleted:
+        if environment is not None:
+            raise InputError(f"cannot delete {branch}: it is the branch of the environment {environment}")
         return None
-    if environment is None and project.integration and ref.name.startswith(BRANCH):
-        environment = environment_id(project.name, branch)
     if environment is None:
-        raise InputError(f"{branch} is not mapped to an environment; {describe_branches(project)}")
+        if not (project.integration and is_branch):
+            mapped = ", ".join(f"{name} deploys to {target}" for name, target in project.branches.items())
+            raise InputError(f"{branch} is not mapped to an environment; {mapped}")
+        environment = environment_id(project.name, branch)
     return Push(branch, environment, "" if ref.created else ref.old, ref.new)
-
-
-def describe_branches(project: Project) -> str:
-    """Describe which branch deploys to which environment."""
-    return ", ".join(f"{branch} deploys to {environment}" for branch, environment in project.branches.items())

@@ -42,7 +42,6 @@ class Project:
 
     @property
     def repository(self) -> Path:
-        """Its bare repository."""
         return REPOSITORIES / f"{self.name}.git"
 
     def require_role(self, user: str, role: str, branch: str) -> None:
@@ -94,7 +93,6 @@ class Settings:
     openid: OpenId | None = None
 
     def project(self, name: str) -> Project:
-        """Return a project by name, or raise an InputError."""
         if name not in self.projects:
             raise InputError(f"this machine has no project {name!r}")
         return self.projects[name]

@@ -41,7 +41,6 @@ _WORD = re.compile(r"\s*(?P<word>[^\s'\"\\]+)(?:\s+(?P<rest>.*))?", re.S)
 
 
 def is_ssh_command(command: str) -> bool:
-    """Return whether a command line starts with one of the actions."""
     return _COMMAND.fullmatch(command) is not None
 
 
@@ -156,7 +155,6 @@ def _resolve_branch(settings: Settings, registry: Registry, user: str, name: str
 
 
 def format_error(error: InputError) -> list[str]:
-    """Format an error and its next command for the client."""
     return [f"E: {error.message}", *([f"  next: {error.next_command}"] if error.next_command else [])]
 
 

@@ -80,7 +80,6 @@ class MirrorQueue:
         self._busy: set[tuple[str, str]] = set()
 
     def submit(self, project: Project, event: PushEvent) -> None:
-        """Schedule a branch for mirroring."""
         key = project.name, event.branch
         with self._lock:
             self._waiting[key] = event
@@ -125,8 +124,6 @@ class WebhookServer(ThreadingHTTPServer):
         projects: The mirrored projects by name.
         directory: Contains their secrets.
     """
-
-    daemon_threads = True
 
     def __init__(self, port: int, projects: Mapping[str, Project], directory: Path, follower: MirrorQueue) -> None:
         super().__init__(("127.0.0.1", port), _RequestHandler)
