@@ -7,11 +7,11 @@ from functools import partial
 from http import HTTPStatus
 
 from starlette.requests import Request
-from starlette.responses import JSONResponse, RedirectResponse, Response
+from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
-from trivet.console.rendering import page, standalone_page
-from trivet.console.request import call_backend, cookie, read_fields, with_cookie
+from trivet.console.rendering import listing_page, page, standalone_page
+from trivet.console.request import call_backend, cookie, read_fields, redirect, with_cookie
 from trivet.console_backend.wire import OPENID_PATH, Data, Refused
 
 VERIFIER_SUFFIX, VERIFIER_SECONDS = "-verifier", 600
@@ -27,8 +27,8 @@ async def sign_in_page(request: Request, status: int = HTTPStatus.OK, refused: R
 
 async def _to_provider(request: Request) -> Response:
     authorization = await call_backend(request, "provider")
-    redirect = RedirectResponse(authorization["address"], HTTPStatus.SEE_OTHER)
-    return with_cookie(request, redirect, authorization["verifier"], VERIFIER_SECONDS, VERIFIER_SUFFIX)
+    response = redirect(authorization["address"])
+    return with_cookie(request, response, authorization["verifier"], VERIFIER_SECONDS, VERIFIER_SUFFIX)
 
 
 async def _from_provider(request: Request) -> Response:
@@ -36,17 +36,17 @@ async def _from_provider(request: Request) -> Response:
     session = await call_backend(
         request, "sign in by provider", verifier=cookie(request, VERIFIER_SUFFIX), **parameters
     )
-    return with_cookie(request, RedirectResponse("/", HTTPStatus.SEE_OTHER), **session)
+    return with_cookie(request, redirect("/"), **session)
 
 
 async def _sign_in(question: str, request: Request) -> Response:
     session = await call_backend(request, question, **await read_fields(request))
-    return with_cookie(request, RedirectResponse("/", HTTPStatus.SEE_OTHER), **session)
+    return with_cookie(request, redirect("/"), **session)
 
 
 async def _sign_out(request: Request) -> Response:
     await call_backend(request, "sign out")
-    return with_cookie(request, RedirectResponse("/sign-in", HTTPStatus.SEE_OTHER), "", 0)
+    return with_cookie(request, redirect("/sign-in"), "", 0)
 
 
 async def _people(request: Request, token: Data | None = None, refused: Refused | None = None) -> Response:
@@ -59,7 +59,7 @@ async def _submit_change(question: str, request: Request) -> Response:
         result = await call_backend(request, question, **await read_fields(request))
     except Refused as refused:
         return await _people(request, refused=refused)
-    return await _people(request, result) if result else RedirectResponse("/people", HTTPStatus.SEE_OTHER)
+    return await _people(request, result) if result else redirect("/people")
 
 
 async def _options(question: str, request: Request) -> Response:
@@ -67,10 +67,6 @@ async def _options(question: str, request: Request) -> Response:
         return JSONResponse(await call_backend(request, question, **await read_fields(request)))
     except Refused as refused:
         return JSONResponse(refused.to_dict(), refused.status)
-
-
-async def _audit(request: Request) -> Response:
-    return await page(request, "audit", **await call_backend(request, "audit"))
 
 
 ROUTES = [
@@ -86,5 +82,5 @@ ROUTES = [
     Route("/people/passkey", partial(_submit_change, "add passkey"), methods=["POST"]),
     Route("/people/passkey/options", partial(_options, "offer passkey"), methods=["POST"]),
     Route("/people/revoke", partial(_submit_change, "revoke"), methods=["POST"]),
-    Route("/audit", _audit),
+    Route("/audit", partial(listing_page, "audit")),
 ]

@@ -57,8 +57,6 @@ _SCHEMAS = {
 
 @dataclass(frozen=True, slots=True)
 class GetEndpoint:
-    """A GET endpoint of the REST API, as described in the OpenAPI document."""
-
     path: str
     summary: str
     query: tuple[str, ...] = ()
@@ -67,7 +65,6 @@ class GetEndpoint:
 
 
 def document(endpoints: Iterable[GetEndpoint]) -> Data:
-    """Return the OpenAPI 3.1 document."""
     paths = {item.path.replace(":path", ""): {"get": _get_operation(item)} for item in endpoints}
     for form in FORMS.values():
         paths[f"/environments/{{environment}}/{form.slug}"] = {"post": _action_operation(form.slug)}

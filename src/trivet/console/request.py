@@ -10,7 +10,7 @@ from typing import Any
 from urllib.parse import parse_qsl
 
 from starlette.requests import Request
-from starlette.responses import Response
+from starlette.responses import RedirectResponse, Response
 
 from trivet.console_backend import wire
 from trivet.console_backend.wire import Data, Refused
@@ -45,6 +45,10 @@ def with_cookie(request: Request, response: Response, secret: str, seconds: int,
         _cookie_name(request) + purpose, secret, seconds, secure=on_grid(request), httponly=True, samesite="lax"
     )
     return response
+
+
+def redirect(url: str) -> Response:
+    return RedirectResponse(url, HTTPStatus.SEE_OTHER)
 
 
 def on_grid(request: Request) -> bool:

@@ -19,19 +19,10 @@ from trivet.console.request import API, call_backend, parse_number, read_fields
 from trivet.console_backend.wire import Data, Refused
 
 
-async def _forward(question: str, request: Request) -> Response:
-    return JSONResponse(await call_backend(request, question, **request.path_params))
-
-
-async def _activities(request: Request) -> Response:
-    return JSONResponse(
-        await call_backend(request, "activities", environment=request.query_params.get("environment", ""))
-    )
-
-
-async def _metrics(request: Request) -> Response:
-    query = {"since": request.query_params.get("since", "1h"), "route": request.query_params.get("route", "")}
-    return JSONResponse(await call_backend(request, "metrics", **request.path_params, **query))
+async def _forward(question: str, request: Request, **defaults: str) -> Response:
+    """Call the backend with the path parameters, and with the query parameters that ``defaults`` names."""
+    query = {name: request.query_params.get(name, default) for name, default in defaults.items()}
+    return JSONResponse(await call_backend(request, question, **request.path_params, **query))
 
 
 def _deadline(request: Request) -> float:
@@ -50,11 +41,8 @@ async def _wait_for_activity(request: Request, activity: Data, deadline: float) 
 
 
 async def _activity(request: Request) -> Response:
-    return JSONResponse(
-        await _wait_for_activity(
-            request, await call_backend(request, "activity", **request.path_params), _deadline(request)
-        )
-    )
+    activity = await call_backend(request, "activity", **request.path_params)
+    return JSONResponse(await _wait_for_activity(request, activity, _deadline(request)))
 
 
 async def _start_action(request: Request) -> Response:
@@ -80,8 +68,10 @@ GET_ENDPOINTS: dict[GetEndpoint, Callable[[Request], Awaitable[Response]]] = {
     ): partial(_forward, "environment"),
     GetEndpoint(
         "/metrics/{environment}", "Show a cluster's charts, routes, statements and errors", ("since", "route")
-    ): _metrics,
-    GetEndpoint("/activities", "List recent activities", ("environment",)): _activities,
+    ): partial(_forward, "metrics", since="1h", route=""),
+    GetEndpoint("/activities", "List recent activities", ("environment",)): partial(
+        _forward, "activities", environment=""
+    ),
     GetEndpoint("/activities/{id}", "Show an activity", ("wait",), schema="Activity"): _activity,
     GetEndpoint("/activities/{id}/log", "Download an activity's log", media="text/plain"): logs.download,
     GetEndpoint(

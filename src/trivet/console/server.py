@@ -18,7 +18,7 @@ from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
-from trivet.console import access, forms, pages, performance, rendering, rest
+from trivet.console import access, pages, rendering, rest
 from trivet.console.guard import Guard
 from trivet.console.request import is_api
 from trivet.console_backend.wire import Refused, origin
@@ -42,8 +42,7 @@ def listening(port: int) -> socket.socket:
 
 def serve(listener: socket.socket, address: str, backend_socket: Path) -> None:
     """Serve the console at the URL ``address`` until SIGINT or SIGTERM."""
-    routes = [*pages.ROUTES, *performance.ROUTES, *forms.ROUTES, *access.ROUTES, *rest.ROUTES]
-    routes.append(Route("/static/{name}", rendering.static))
+    routes = [*pages.ROUTES, *access.ROUTES, *rest.ROUTES, Route("/static/{name}", rendering.static)]
     app = Starlette(routes=routes, exception_handlers={Refused: _error_response, HTTPException: _error_response})
     app.state.address, app.state.socket = address, backend_socket
     rendering.templates()

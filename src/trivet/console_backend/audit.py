@@ -25,7 +25,6 @@ class Audit:
         directory.mkdir(parents=True, exist_ok=True, mode=0o700)
 
     def record(self, caller: Caller, description: str, project: str = "", activity: str = "") -> None:
-        """Append an entry."""
         actor = {"by": caller.person, "token": caller.token}
         line = json.dumps({"at": time.time(), **actor, "what": description, "project": project, "activity": activity})
         with (self._directory / time.strftime("%Y-%m.jsonl", time.gmtime())).open("a", encoding="ascii") as file:

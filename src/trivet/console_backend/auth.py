@@ -30,8 +30,6 @@ _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9 ._-]{0,39}")
 
 
 class Authenticator:
-    """Authenticates the console's users, and manages their credentials."""
-
     def __init__(self, site: Site) -> None:
         self.site = site
         self.credentials = Credentials(site.folder / "credentials")
@@ -61,7 +59,6 @@ class Authenticator:
         return self.create_session(caller, "a link")
 
     def create_session(self, caller: Caller, method: str) -> Data:
-        """Create a session for an authenticated caller."""
         draft = Credential(SESSION, caller.credential.person, caller.credential.keys, groups=caller.credential.groups)
         for project in caller.projects if draft.groups else ("",):
             self.audit.record(caller, f"signed in with {method}", project)
@@ -96,7 +93,6 @@ class Authenticator:
         return {"people": people, "credentials": [_public_fields(item) for item in self._revocable(caller)]}
 
     def create_token(self, caller: Caller, name: str, project: str, role: str, days: str) -> Data:
-        """Create an API token, and return it with its secret."""
         self.check_new(caller, TOKEN, name)
         if project not in caller.projects or role not in ROLES:
             raise InputError(
@@ -135,7 +131,6 @@ class Authenticator:
             raise InputError(f"you have reached the limit of {MAX_PER_USER} {kind}s", "revoke one")
 
     def revoke(self, caller: Caller, id: str) -> Data:
-        """Revoke a token or a passkey."""
         caller.require_browser()
         credential = next((item for item in self._revocable(caller) if item.id == id), None)
         if credential is None:

@@ -42,7 +42,6 @@ class Caller:
         }
 
     def role(self, project: str, branch: str = EVERY_BRANCH) -> str:
-        """Return the caller's role on a branch of one of their projects."""
         if group_roles := self._group_roles(project):
             return max(group_roles, key=ROLES.index)
         roles = self.projects[project].roles
@@ -62,7 +61,6 @@ class Caller:
         return project in self.projects and includes_role(self.role(project, branch), role)
 
     def require_role(self, role: str, project: str, branch: str) -> None:
-        """Raise :class:`Refused` unless the caller has at least this role."""
         if not self.has_role(role, project, branch):
             who = f"the token {self.token}" if self.token else self.person
             message = f"{who} has the role {self.role(project, branch)} on {branch}, but this requires {role}"

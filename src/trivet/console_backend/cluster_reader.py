@@ -72,6 +72,7 @@ class _NodeReader:
     def __init__(self, nodes: Nodes) -> None:
         self._nodes = nodes
         self._environment = nodes.environment
+        self._has_metrics = nodes.environment.terms[metrics.ENABLED]
         self._inventory_mtime = self._read_inventory_mtime()
 
     def outdated(self) -> bool:
@@ -92,10 +93,6 @@ class _NodeReader:
             "metrics": lambda: self.measured("overview", OVERVIEW_SECONDS) if self._has_metrics else None,
         }
         return readers[topic]()
-
-    @property
-    def _has_metrics(self) -> bool:
-        return self._environment.terms[metrics.ENABLED]
 
     def measured(self, question: str, *arguments: str | int) -> Data:
         return dict(getattr(Reader(self._nodes), question)(*arguments))

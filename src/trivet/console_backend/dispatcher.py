@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 import threading
 import time
+from dataclasses import dataclass, field
 from http import HTTPStatus
 
 from trivet.branches.names import environment_id
@@ -29,18 +30,16 @@ MAX_RUNNING = 10
 """Maximum number of running activities per user."""
 
 
+@dataclass(frozen=True, slots=True)
 class Dispatcher:
     """Validates and starts actions, one at a time for each user."""
 
-    def __init__(
-        self, site: Site, environments: Environments, history: History, audit: Audit, approvals: Approvals
-    ) -> None:
-        self._site = site
-        self._environments = environments
-        self._history = history
-        self._audit = audit
-        self._approvals = approvals
-        self._user_locks: dict[str, threading.Lock] = {}
+    site: Site
+    environments: Environments
+    history: History
+    audit: Audit
+    approvals: Approvals
+    user_locks: dict[str, threading.Lock] = field(default_factory=dict)
 
     def begin(self, caller: Caller, environment: str, verb: str, values: Data, once: str) -> Data:
         """Start an activity, and return its description.
@@ -57,8 +56,8 @@ class Dispatcher:
         request = (
             f"{key}:{hashed(json.dumps([once, environment, verb, arguments], sort_keys=True))[:32]}" if once else ""
         )
-        with self._user_locks.setdefault(caller.credential.person, threading.Lock()):
-            activities = [item for item in self._history.records() if item.by == caller.person]
+        with self.user_locks.setdefault(caller.credential.person, threading.Lock()):
+            activities = [item for item in self.history.records() if item.by == caller.person]
             for earlier in activities:
                 if once and earlier.request.startswith(key) and time.time() - earlier.began < DAY_SECONDS:
                     if earlier.request != request:
@@ -67,23 +66,23 @@ class Dispatcher:
                             "this form or Idempotency-Key was already used for a different request",
                             "reload the form, or send a new key",
                         )
-                    return self._history.get(caller, earlier.id)
-            action = self._validate(caller, self._environments.find(caller, environment), verb, arguments)
+                    return self.history.get(caller, earlier.id)
+            action = self._validate(caller, self.environments.find(caller, environment), verb, arguments)
             if sum(item.state == RUNNING for item in activities) >= MAX_RUNNING:
                 raise Refused(
                     HTTPStatus.TOO_MANY_REQUESTS,
                     f"you already have {MAX_RUNNING} running activities",
                     "wait for one to finish",
                 )
-            _require_confirmation(action, plan_of(self._site.program, caller, action), digest, confirm)
-            self._approvals.require(caller, action, digest)
-            return self._history.get(caller, self._start(caller, action, request))
+            _require_confirmation(action, plan_of(self.site.program, caller, action), digest, confirm)
+            self.approvals.require(caller, action, digest)
+            return self.history.get(caller, self._start(caller, action, request))
 
     def _validate(self, caller: Caller, view: EnvironmentView, slug: str, arguments: Data) -> ActionRequest:
         names = [name for name, form in FORMS.items() if form.slug == slug]
         if not names:
             raise Refused(HTTPStatus.NOT_FOUND, f"unknown action: {slug[:40]}", "see /api/v1/openapi.json")
-        traits = self._environments.traits(view)
+        traits = self.environments.traits(view)
         name = next((name for name in names if FORMS[name].takes in traits), names[0])
         self._require_role(caller, name, view.project, [view.branch])
         if FORMS[name].takes not in traits:
@@ -92,7 +91,7 @@ class Dispatcher:
             )
         action = ActionRequest(name, view, FORMS[name].checked(arguments))
         self._require_role(caller, name, view.project, action.branches)
-        choices = self._environments.choices(caller, view)
+        choices = self.environments.choices(caller, view)
         for item in action.form.arguments:
             if item.among and action.values[item.name] not in ("", *choices[item.among]):
                 raise InputError(f"{item.name} must be one of: {', '.join(choices[item.among]) or '(none available)'}")
@@ -105,12 +104,12 @@ class Dispatcher:
             for branch in branches:
                 caller.require_role(ACTIONS[name].role, project, branch)
         except Refused as refused:
-            self._audit.record(caller, f"was refused {FORMS[name].slug}: {refused.message}", project)
+            self.audit.record(caller, f"was refused {FORMS[name].slug}: {refused.message}", project)
             raise
 
     def _check_name_unused(self, caller: Caller, project: str, branch: str) -> None:
         """Reject a name that is in use. That includes any project's environment IDs, which ``trivet`` also accepts."""
-        ids = {item.id for item in self._site.registry.list()} if self._site.registry else set()
+        ids = {item.id for item in self.site.registry.list()} if self.site.registry else set()
         if {branch, environment_id(project, branch)} & ids or branch in caller.projects[project].branches:
             raise Refused(HTTPStatus.CONFLICT, f"environment {branch} already exists", "choose another name")
 
@@ -133,10 +132,10 @@ class Dispatcher:
             token=caller.token,
             request=request,
         )
-        self._audit.record(caller, f"{branch}: {action.what}", view.project, record.id)
-        command = [*self._site.program, *action.argv()]
+        self.audit.record(caller, f"{branch}: {action.what}", view.project, record.id)
+        command = [*self.site.program, *action.argv()]
         ended = view.watch.refresh if view.watch else lambda: None
-        runner.start(self._site.activities, record, command, action.piped, scoped=self._site.scoped, on_exit=ended)
+        runner.start(self.site.activities, record, command, action.piped, scoped=self.site.scoped, on_exit=ended)
         return record.id
 
 

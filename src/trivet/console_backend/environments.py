@@ -56,14 +56,11 @@ class EnvironmentView:
 
 
 class Environments:
-    """Finds and describes the environments of a site."""
-
     def __init__(self, site: Site, watches: Watches) -> None:
         self._site = site
         self._watches = watches
 
     def all(self, caller: Caller) -> Iterator[EnvironmentView]:
-        """Yield the environments of the caller's projects."""
         for name, project in caller.projects.items():
             for branch, label in project.branches.items():
                 inventory = self._site.inventory or label
@@ -128,7 +125,6 @@ class Environments:
         }
 
     def summaries(self, caller: Caller) -> Data:
-        """Return a summary of each environment."""
         return {"environments": [_summary(view) for view in self.all(caller)]}
 
     def describe(self, caller: Caller, environment: str) -> Data:

@@ -1,23 +1,23 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Merge this machine's activities and the runs journaled on the nodes into one history."""
+"""Merge this machine's activities and the runs journaled on the nodes into one history, and read their logs."""
 
 from __future__ import annotations
 
+import os
 import socket
 import time
 from http import HTTPStatus
-from itertools import islice
 from pathlib import Path
 
-from trivet.console_backend import logs
 from trivet.console_backend.caller import Caller
 from trivet.console_backend.environments import Environments, EnvironmentView
-from trivet.console_backend.wire import TAIL, Data, Refused
+from trivet.console_backend.wire import TAIL, TAIL_LINES, Data, Refused
 from trivet.errors import InputError
 from trivet.model.labels import label
 from trivet.push.activity import RUNNING, Record, activity_ids, find
 from trivet.text import escape_controls
 
+CHUNK_BYTES = 2**19
 MAX_LISTED = 50
 MAX_SEARCHED = 2000
 """How many of the newest activities, across all projects, are searched."""
@@ -48,10 +48,8 @@ class History:
         """Return the latest activities of one environment or of all, newest first."""
         views = [self._environments.find(caller, environment)] if environment else list(self._environments.all(caller))
         projects = caller.projects
-        visible_records = (item for item in self.records() if item.project in projects)
-        records = list(
-            islice((item for item in visible_records if not environment or item.environment == views[0].id), MAX_LISTED)
-        )
+        visible = [item for item in self.records() if item.project in projects]
+        records = [item for item in visible if not environment or item.environment == views[0].id][:MAX_LISTED]
         activities = [_describe_record(item) for item in records]
         for view in views:
             activities += [
@@ -60,7 +58,6 @@ class History:
         return {"activities": sorted(activities, key=lambda item: -item["began"])[:MAX_LISTED]}
 
     def get(self, caller: Caller, id: str) -> Data:
-        """Return an activity or a run by ID."""
         return (
             _describe_run(*self._run(caller, id))
             if RUN_ID_SEPARATOR in id
@@ -93,7 +90,7 @@ class History:
         path = self._directory / f"{id}.log"
         if not path.is_file():
             return {"lines": [], "begin": 0, "next": 0, "more": False}
-        lines, begin, end = logs.read_chunk(path, offset, ended=not running)
+        lines, begin, end = read_chunk(path, offset, ended=not running)
         return {"lines": lines, "begin": begin, "next": end, "more": running or end < path.stat().st_size}
 
     def _record(self, caller: Caller, id: str) -> Record:
@@ -109,6 +106,33 @@ class History:
             if run["id"] == journal:
                 return view, run
         raise _not_found(id)
+
+
+def read_chunk(path: Path, offset: int, *, ended: bool) -> tuple[list[str], int, int]:
+    """Return a log's complete lines with control characters escaped, and the offsets before and after them.
+
+    Args:
+        ended: The log is finished, so a last line without a newline is complete.
+    """
+    with path.open("rb") as file:
+        size = os.fstat(file.fileno()).st_size
+        begin = file.seek(max(0, size - CHUNK_BYTES) if offset == TAIL else min(offset, size))
+        data = file.read(CHUNK_BYTES)
+    is_overlong_line = len(data) == CHUNK_BYTES and b"\n" not in data
+    if not (is_overlong_line or (ended and begin + len(data) >= size)):
+        data = data[: data.rfind(b"\n") + 1]
+    end = begin + len(data)
+    lines = data.removesuffix(b"\n").split(b"\n") if data else []
+    if offset == TAIL:
+        dropped = max(len(lines) - TAIL_LINES, 1 if begin and len(lines) > 1 else 0)
+        begin += sum(len(line) + 1 for line in lines[:dropped])
+        lines = lines[dropped:]
+    # For a progress bar, keep only the text after the last carriage return.
+    return (
+        [escape_controls(line.rstrip(b"\r").rpartition(b"\r")[2].decode(errors="replace")) for line in lines],
+        begin,
+        end,
+    )
 
 
 def _not_found(id: str) -> Refused:

@@ -31,8 +31,6 @@ USER_PREFIX = "openid:"
 
 
 class RelyingParty:
-    """The OpenID Connect client for the configured provider."""
-
     def __init__(self, authenticator: Authenticator) -> None:
         self._authenticator = authenticator
         self._site = authenticator.site
@@ -40,7 +38,6 @@ class RelyingParty:
         self._discovered: dict[str, Data] = {}
 
     def offered(self) -> Data:
-        """Return whether a provider is configured."""
         return {"openid": self._site.settings().openid is not None}
 
     def begin(self) -> Data:

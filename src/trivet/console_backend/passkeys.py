@@ -47,7 +47,6 @@ class Passkeys:
         return dict(json.loads(webauthn.options_to_json(options)))
 
     def add(self, caller: Caller, name: str, challenge: str, answer: str) -> Data:
-        """Verify and store a newly created passkey."""
         self._authenticator.check_new(caller, PASSKEY, name)
         try:
             registration = webauthn.verify_registration_response(

@@ -15,8 +15,6 @@ RESTRICTED_KEYS = ("statements", "errors", "requests")
 
 
 class Performance:
-    """Serves metrics through the cluster watchers."""
-
     def __init__(self, environments: Environments) -> None:
         self._environments = environments
 

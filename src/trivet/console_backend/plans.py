@@ -101,7 +101,6 @@ def _change_plan(output: Data) -> Data:
 
 
 def _run_plan_command(program: tuple[str, ...], action: ActionRequest) -> Data:
-    """Run the command with ``--plan``, and return its JSON output."""
     command = [*program, *(word for word in action.argv("--plan", "--json") if word != "--yes")]
     try:
         result = subprocess.run(

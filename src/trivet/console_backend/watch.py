@@ -33,7 +33,6 @@ REOPEN_SECONDS = 900.0
 RETRY_SECONDS = 15.0
 TICK_SECONDS = 0.5
 METRICS_CACHE_SECONDS = 10.0
-"""How long the result of a metrics query is cached."""
 METRICS_LOCK_SECONDS = 60.0
 
 
@@ -154,8 +153,6 @@ class Watch:
 
 
 class Watches:
-    """The watchers of all clusters, by inventory."""
-
     def __init__(self, opened: ReaderFactory) -> None:
         self._opened = opened
         self._lock = threading.Lock()
@@ -169,7 +166,6 @@ class Watches:
             return self._all[inventory]
 
     def close(self) -> None:
-        """Stop all watchers."""
         for watch in list(self._all.values()):
             watch.close()
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from trivet.console_backend.logs import CHUNK_BYTES, read_chunk
+from trivet.console_backend.history import CHUNK_BYTES, read_chunk
 from trivet.console_backend.wire import TAIL, TAIL_LINES
 
 
