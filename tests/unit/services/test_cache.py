@@ -13,11 +13,13 @@ from trivet.node.health.cluster import Cluster
 from trivet.node.health.desired_state import DesiredState, ExpectedNode
 from trivet.node.health.facts import NodeFacts, ServiceFacts, by_name
 from trivet.node.health.findings import State
+from trivet.node.services.cache.cdn import Cdn
 from trivet.node.services.cache.facts import CacheFacts, describe_missing_edges
 from trivet.node.services.cache.keys import ALL, from_pattern
 from trivet.node.services.cache.log import ENTRY_BYTES, Purge, PurgeLog
 from trivet.node.services.cache.repair import symptoms
 from trivet.node.services.cache.rules import findings
+from trivet.node.services.cache.settings import Settings
 from trivet.node.services.cache.warm import Page, most_requested
 from trivet.node.specs.registry import terms_of
 
@@ -90,3 +92,12 @@ def test_warms_only_complete_urls_requested_twice() -> None:
     lines = ["https a /once", *["http a /b\\\\x"] * 2, *["https a /first"] * 3, *["https a /" + "x" * 2000, "-"] * 5]
     assert most_requested("\n".join(lines), 9) == [Page("https", "a", "/first"), Page("http", "a", "/b\\x")]
     assert len(most_requested("\n".join(lines), 1)) == 1
+
+
+def test_a_cdn_error_without_a_message_is_reported_by_type(monkeypatch: pytest.MonkeyPatch) -> None:
+    def fail(*_arguments: object) -> None:
+        raise TimeoutError
+
+    monkeypatch.setattr("http.client.HTTPConnection.request", fail)
+    cdn = Cdn(Settings(cdn="fastly", cdn_api="http://cdn.invalid"))
+    assert cdn._call([ALL]) == "purge request to cdn.invalid failed: TimeoutError"

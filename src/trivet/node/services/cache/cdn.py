@@ -80,7 +80,7 @@ class Cdn:
             response = connection.getresponse()
             text = response.read(4096).decode(errors="replace")
         except (OSError, http.client.HTTPException) as error:
-            return f"purge request to {api.netloc} failed: {error or type(error).__name__}"
+            return f"purge request to {api.netloc} failed: {str(error) or type(error).__name__}"
         finally:
             connection.close()
         if response.status == http.client.OK and '"success":false' not in "".join(text.split()):
