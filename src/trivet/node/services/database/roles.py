@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from trivet.node.health.facts import ClusterFacts, reachable_nodes
-from trivet.node.services.proxy.facts import HOLD_SERVER, WRITER_BACKEND, ProxiesFacts
+from trivet.node.services.proxy.facts import WRITER_BACKEND, ProxiesFacts
 
 
 def proxy_writer(proxies: ProxiesFacts) -> str | None:
@@ -15,8 +15,7 @@ def proxy_writer(proxies: ProxiesFacts) -> str | None:
     """
     if _has_sticky_writer(proxies):
         return proxies.sticky_writer
-    servers = (item for item in proxies.backend(WRITER_BACKEND) if item.server != HOLD_SERVER)
-    usable = sorted((item for item in servers if item.usable), key=lambda item: item.backup)
+    usable = sorted(proxies.usable_servers(WRITER_BACKEND), key=lambda item: item.backup)
     return usable[0].server if usable else None
 
 

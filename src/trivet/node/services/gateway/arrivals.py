@@ -3,13 +3,11 @@
 
 from __future__ import annotations
 
-import csv
-import io
 from typing import Any
 
 from trivet.node.health.config import HAPROXY_SOCKET, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning, unix_request
-from trivet.node.services.proxy.collect import collect
+from trivet.node.services.proxy.collect import collect, stat_rows
 from trivet.node.specs.gateway import BALANCER_PORTS
 
 SECONDS = 5.0
@@ -40,7 +38,7 @@ def parse_listeners(response: str) -> dict[str, int]:
     Raises:
         NoAnswer: A listener is missing, which must not be mistaken for zero connections.
     """
-    rows = {row["svname"]: row for row in csv.DictReader(io.StringIO(response.removeprefix("# ").strip()))}
+    rows = {row["svname"]: row for row in stat_rows(response)}
     try:
         listeners = {str(port): rows[f"balancer_{port}"] for port in BALANCER_PORTS}
     except KeyError as error:

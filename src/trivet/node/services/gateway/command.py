@@ -45,16 +45,17 @@ import os
 import socket
 import subprocess
 import time
-from collections.abc import Callable, Iterator, Mapping
-from functools import partial
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
+from trivet.node.common.wait import wait_until
 from trivet.node.health.config import GATEWAY_DIRECTORY, NodeConfig
 from trivet.node.health.external import NoAnswer
 from trivet.node.services.gateway.arrivals import balancer_statistics
+from trivet.node.services.gateway.collect import parse_addresses
 from trivet.node.services.subcommands import Subcommands, Subparsers
 from trivet.node.specs.gateway import BALANCER, BALANCER_PORTS, MODE
 
@@ -115,7 +116,7 @@ def add_commands(subparsers: Subparsers) -> None:
 def run_forward(args: argparse.Namespace, config: Config) -> Record:
     """Forward new connections for ``args.address`` to the node at ``args.next_address``. Idempotent."""
     number = address_number(config, args.address)
-    if args.next_address not in other_node_addresses(config):
+    if args.next_address not in {node["address"] for node in config["nodes"]} - {config["address"]}:
         raise GatewayError(f"{args.next_address} is not the address of another node")
     check_kernel()
     check_listens(args.next_address)
@@ -162,8 +163,7 @@ def run_connections(args: argparse.Namespace, config: Config) -> Record:
     """Count the local connections to ``args.address``. With ``--wait``, wait until there are none."""
     address_number(config, args.address)
     started = time.monotonic()
-    is_idle = wait_for(lambda: not live_connections(args.address), args.wait, poll=0.1)
-    count = 0 if is_idle else live_connections(args.address)
+    count = remaining_connections(args.address, SERVICE_PORTS, args.wait)
     return {"address": args.address, "connections": count, "seconds": elapsed(started)}
 
 
@@ -172,8 +172,7 @@ def run_balancer(args: argparse.Namespace, config: Config) -> Record:
     node = NodeConfig.from_mapping(config)
     if node.terms[MODE] != BALANCER:
         raise GatewayError(f"{node.label} has no balancer")
-    count = partial(live_connections, "0.0.0.0/0", tuple(BALANCER_PORTS.values()))
-    open_connections = 0 if wait_for(lambda: not count(), args.wait, poll=0.1) else count()
+    open_connections = remaining_connections("0.0.0.0/0", tuple(BALANCER_PORTS.values()), args.wait)
     try:
         return {**balancer_statistics(node), "connections": open_connections}
     except NoAnswer as error:
@@ -188,7 +187,7 @@ def run_release(args: argparse.Namespace, config: Config) -> Record:
     with locked_state() as state:
         state["releases"][args.address] = {"number": number} | ownership(args.owner, args.expires)
         write_release(number, True)
-    if not wait_for(lambda: args.address not in held_addresses(config), args.timeout):
+    if not wait_until(lambda: args.address not in held_addresses(config), args.timeout, POLL_SECONDS):
         raise GatewayError(f"{args.address} is still on {config['interface']}: is keepalived running?")
     return {"address": args.address, "was_held": was_held, "seconds": elapsed(started)}
 
@@ -205,7 +204,7 @@ def run_take(args: argparse.Namespace, config: Config) -> Record:
     """Wait until this node holds ``args.address``, which another node has released."""
     started = time.monotonic()
     allow(args.address, address_number(config, args.address))
-    if not wait_for(lambda: args.address in held_addresses(config), args.timeout):
+    if not wait_until(lambda: args.address in held_addresses(config), args.timeout, POLL_SECONDS):
         raise GatewayError(
             f"{args.address} did not move to this node within {args.timeout:g} s: does another node hold it?"
         )
@@ -244,10 +243,6 @@ def address_number(config: Config, address: str) -> int:
     return gateways.index(address) + 1
 
 
-def other_node_addresses(config: Config) -> list[str]:
-    return [node["address"] for node in config["nodes"] if node["address"] != config["address"]]
-
-
 def check_kernel() -> None:
     """Raise ``GatewayError`` unless the kernel is set up for forwarding, which the role ``gateway`` does."""
     # With early demux, a SYN whose client port left a TIME_WAIT socket here would be dropped instead of forwarded.
@@ -266,17 +261,19 @@ def check_listens(node_address: str) -> None:
 
 def held_addresses(config: Config) -> list[str]:
     """Return the gateway addresses on the external interface, in configuration order."""
-    links = json.loads(execute("ip", "-json", "-4", "address", "show", "dev", config["interface"]))
-    present = {entry.get("local") for link in links for entry in link.get("addr_info", [])}
+    present = parse_addresses(execute("ip", "-json", "-4", "address", "show", "dev", config["interface"]))
     return [address for address in config["gateways"] if address in present]
 
 
-def live_connections(address: str, ports: tuple[int, ...] = SERVICE_PORTS) -> int:
-    """Count the local connections to ``address`` that can still carry data."""
+def remaining_connections(address: str, ports: tuple[int, ...], wait_seconds: float) -> int:
+    """Wait for the local connections to ``address`` to end, and count those that can still carry data."""
     states = [word for state in LIVE_STATES for word in ("state", state)]
     any_port = " or ".join(f"sport = :{port}" for port in ports)
-    listing = execute("ss", "-Htn", *states, f"src {address} and ( {any_port} )")
-    return len(listing.splitlines())
+
+    def count() -> int:
+        return len(execute("ss", "-Htn", *states, f"src {address} and ( {any_port} )").splitlines())
+
+    return 0 if wait_until(lambda: not count(), wait_seconds, 0.1) else count()
 
 
 # ---------------------------------------------------------------- nftables and routing
@@ -430,16 +427,6 @@ def ownership(owner: str, seconds: float) -> Record:
 
 
 # ---------------------------------------------------------------- helpers
-
-
-def wait_for(condition: Callable[[], bool], seconds: float, poll: float = POLL_SECONDS) -> bool:
-    """Return whether ``condition`` became true within ``seconds``. It is evaluated at least once."""
-    deadline = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() >= deadline:
-            return False
-        time.sleep(poll)
-    return True
 
 
 def elapsed(started: float) -> float:

@@ -57,11 +57,10 @@ def _check_service_node(cluster: Cluster, node: str, facts: NodeFacts) -> Iterat
         reason = "connections to a gateway address are being forwarded to another node"
         yield Finding(SERVICE, node, State.BUSY, reason, f"if no rollout is running: {command}")
     for address, flag in gateway.forwards.items():
-        reason, next_command = cluster.describe_flag(flag, f"connections to {address} are forwarded to another node")
-        yield Finding(SERVICE, node, State.BUSY, reason, next_command)
+        effect = f"connections to {address} are forwarded to another node"
+        yield Finding(SERVICE, node, State.BUSY, *cluster.describe_flag(flag, effect))
     for address, flag in gateway.releases.items():
-        reason, next_command = cluster.describe_flag(flag, f"made ineligible for {address}")
-        yield Finding(SERVICE, node, State.BUSY, reason, next_command)
+        yield Finding(SERVICE, node, State.BUSY, *cluster.describe_flag(flag, f"made ineligible for {address}"))
 
 
 def _check_balancer(cluster: Cluster, node: str, proxy: ProxiesFacts) -> Iterator[Finding]:
@@ -105,15 +104,15 @@ def _check_configuration_loaded(cluster: Cluster, node: str, facts: NodeFacts) -
 
 def _check_address(cluster: Cluster, address: str) -> Iterator[Finding]:
     holders = gateway_holders(dict(cluster.members())).get(address, ())
-    gateways = {node: facts.of(GatewayFacts) for node, facts in cluster.members()}
+    gateways = [facts.of(GatewayFacts) for _, facts in cluster.members()]
     home = cluster.expectation.home_of(address)
     if len(holders) == 1:
         if home is not None and holders[0] != home:
             yield Finding(SERVICE, None, State.HEALTHY, f"{address} of {home} is held by {holders[0]}")
         return
-    if _is_switching_over(gateways):
+    if any(gateway.handover for gateway in gateways):
         state, command = State.BUSY, None
-    elif not holders and any(gateway.error is not None for gateway in gateways.values()):
+    elif not holders and any(gateway.error is not None for gateway in gateways):
         state, command = State.UNKNOWN, None
     else:
         state = State.BROKEN
@@ -136,10 +135,6 @@ def _check_certificates(cluster: Cluster) -> Iterator[Finding]:
         state = State.BROKEN if warning.over else State.HEALTHY
         command = warning.command.format(environment=cluster.expectation.argument)
         yield Finding(SERVICE, None, state, f"{warning.reason} ({join_names(nodes)})", command)
-
-
-def _is_switching_over(gateways: dict[str, GatewayFacts]) -> bool:
-    return any(gateway.handover for gateway in gateways.values())
 
 
 RULES = Rules(findings)

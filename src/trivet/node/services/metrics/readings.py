@@ -4,8 +4,6 @@
 from __future__ import annotations
 
 import contextlib
-import csv
-import io
 import json
 import os
 import time
@@ -19,6 +17,7 @@ from trivet.node.health.facts import LeaseMode
 from trivet.node.services.database.server import run_sql
 from trivet.node.services.host.collect import disks, memory_mib, parse_vote
 from trivet.node.services.metrics.samples import Sample, format_labels
+from trivet.node.services.proxy.collect import stat_rows
 from trivet.node.services.redis.collect import RedisClient, RedisReplyError
 from trivet.node.specs import redis
 
@@ -61,8 +60,7 @@ def requests_in_flight() -> int | None:
 
 
 def _stat(selector: str) -> list[dict[str, str]]:
-    output = unix_request(HAPROXY_SOCKET, f"show stat {selector}\n", Deadline(TIMEOUT_SECONDS))
-    return list(csv.DictReader(io.StringIO(output.removeprefix("# ").strip())))
+    return list(stat_rows(unix_request(HAPROXY_SOCKET, f"show stat {selector}\n", Deadline(TIMEOUT_SECONDS))))
 
 
 def _machine(config: NodeConfig) -> Iterator[Sample]:

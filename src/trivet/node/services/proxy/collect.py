@@ -8,7 +8,7 @@ import csv
 import io
 import re
 import time
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from trivet.node.health.collector import Collect
@@ -18,13 +18,11 @@ from trivet.node.services.proxy.facts import WRITER_BACKEND, Certificate, Proxie
 from trivet.node.specs.gateway import BALANCER_CHECKS_BACKEND, CERTIFICATE_FILE, HAPROXY_FILE
 
 OUTDATED_TOLERANCE_SECONDS = 2.0
-_STAT_OF_SERVERS = "show stat -1 4 -1"
 
 
-def collect(config: NodeConfig, deadline: Deadline) -> ProxiesFacts:
-    del config
+def collect(_config: NodeConfig, deadline: Deadline) -> ProxiesFacts:
     info = parse_info(unix_request(HAPROXY_SOCKET, "show info\n", deadline))
-    stat = unix_request(HAPROXY_SOCKET, f"{_STAT_OF_SERVERS}\n", deadline)
+    stat = unix_request(HAPROXY_SOCKET, "show stat -1 4 -1\n", deadline)
     servers = parse_stat(stat)
     table = unix_request(HAPROXY_SOCKET, f"show table {WRITER_BACKEND}\n", deadline)
     certificate = unix_request(HAPROXY_SOCKET, f"show ssl cert {CERTIFICATE_FILE.default}\n", deadline)
@@ -67,9 +65,12 @@ def parse_certificate(response: str) -> Certificate | None:
     return Certificate(ends=float(ends), self_signed=fields.get("Issuer") == fields.get("Subject"))
 
 
+def stat_rows(response: str) -> Iterator[dict[str, str]]:
+    """Parse ``show stat``: CSV whose header starts with ``# ``."""
+    return csv.DictReader(io.StringIO(response.removeprefix("# ").strip()))
+
+
 def parse_stat(response: str) -> tuple[ProxyServer, ...]:
-    """Parse ``show stat`` for servers: CSV whose header starts with ``# ``."""
-    rows = csv.DictReader(io.StringIO(response.removeprefix("# ").strip()))
     return tuple(
         ProxyServer(
             backend=row["pxname"],
@@ -81,14 +82,13 @@ def parse_stat(response: str) -> tuple[ProxyServer, ...]:
             queue=int(row["qcur"] or 0),
             last_check=row["last_chk"] or row["check_status"],
         )
-        for row in rows
+        for row in stat_rows(response)
     )
 
 
 def parse_checked(response: str) -> int | None:
     """Return the seconds since a balancer's last check, from ``show stat``. ``lastsess`` is -1 without a session."""
-    rows = csv.DictReader(io.StringIO(response.removeprefix("# ").strip()))
-    ages = (int(row["lastsess"]) for row in rows if row["pxname"] == BALANCER_CHECKS_BACKEND.default)
+    ages = (int(row["lastsess"]) for row in stat_rows(response) if row["pxname"] == BALANCER_CHECKS_BACKEND.default)
     return min((age for age in ages if age >= 0), default=None)
 
 

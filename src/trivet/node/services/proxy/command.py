@@ -20,13 +20,14 @@ from typing import Any
 
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
+from trivet.node.common.wait import attempts
+from trivet.node.services.proxy.facts import HOLD_SERVER
 from trivet.node.services.proxy.half_closed import end_half_closed
 from trivet.node.services.proxy.haproxy import (
     BACKEND_SERVICES,
     CHECK_PORT,
     DRAINED_RESPONSE,
     HOLD_PORTS,
-    HOLD_SERVER,
     RESPONSE_TIMEOUT_SECONDS,
     STICKY_BACKEND,
     SWITCHOVER_BACKEND,
@@ -34,10 +35,6 @@ from trivet.node.services.proxy.haproxy import (
     Server,
     entry_commands,
     list_old_workers,
-    parse_entry,
-    parse_stat,
-    real_servers,
-    stat_command,
 )
 from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 from trivet.node.specs import gateway
@@ -92,20 +89,17 @@ def run_hold(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, 
     deadline = time.monotonic() + args.wait
     while (remaining := in_flight(runtime, args.backend)) and time.monotonic() < deadline:
         for worker in (runtime, *list_old_workers()):
-            end_half_closed(worker, real_servers(parse_stat(worker.ask(stat_command(args.backend))), args.backend))
+            end_half_closed(worker, worker.servers(args.backend))
         time.sleep(POLL_SECONDS)
     return {"backend": args.backend, "held": True, "in_flight": remaining}
 
 
 def in_flight(runtime: Runtime, backend: str) -> int:
     """Count a backend's active connections: in HAProxy, in its old workers, and through the hold port."""
-    workers = (runtime, *list_old_workers())
-    servers = [
-        item for worker in workers for item in real_servers(parse_stat(worker.ask(stat_command(backend))), backend)
-    ]
+    sessions = sum(item.sessions for worker in (runtime, *list_old_workers()) for item in worker.servers(backend))
     held = query_local_agent("held") or {}
     spliced: dict[str, int] = held.get(backend, {}).get("spliced", {})
-    return sum(item.sessions for item in servers) + sum(spliced.values())
+    return sessions + sum(spliced.values())
 
 
 def run_release(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
@@ -126,7 +120,7 @@ def release(runtime: Runtime, backend: str, ready: Sequence[str], maint: Sequenc
     if BACKENDS[backend].any_server:
         runtime.tell(f"set server {SWITCHOVER_BACKEND}/{backend} state ready")
         return {"backend": backend, "held": False, "settled": True, "writer": None}
-    names = {item.name for item in real_servers(parse_stat(runtime.ask(stat_command(backend))), backend)}
+    names = {item.name for item in runtime.servers(backend)}
     if unknown := {*ready, *maint} - names:
         raise AgentError(f"{backend} has no server {', '.join(sorted(unknown))}")
     if not ready or {*ready} & {*maint}:
@@ -137,13 +131,12 @@ def release(runtime: Runtime, backend: str, ready: Sequence[str], maint: Sequenc
         runtime.tell(f"set server {backend}/{name} state ready")
     if backend != STICKY_BACKEND and len(ready) == 1:
         _set_primary(runtime, backend, ready[0], names)
-    settled = wait_for_primary(
-        lambda: real_servers(parse_stat(runtime.ask(stat_command(backend))), backend), backend, ready
-    )
+    settled = wait_for_primary(lambda: runtime.servers(backend), backend, ready)
     if backend == STICKY_BACKEND:
         move_entry(runtime, ready)
     runtime.tell(f"set server {SWITCHOVER_BACKEND}/{backend} state ready")
-    return {"backend": backend, "held": False, "settled": settled, "writer": sticky_writer(runtime)}
+    writer = runtime.writer(runtime.stat(STICKY_BACKEND))
+    return {"backend": backend, "held": False, "settled": settled, "writer": writer}
 
 
 def _set_primary(runtime: Runtime, backend: str, primary: str, names: set[str]) -> None:
@@ -160,20 +153,17 @@ def wait_for_primary(
     list_servers: Callable[[], list[Server]], backend: str, ready: Sequence[str], seconds: float = SETTLE_SECONDS
 ) -> bool:
     """Wait until a ready server is up and, in a single-primary backend, no other is. Return false on timeout."""
-    deadline = time.monotonic() + seconds
-    while True:
+    for _ in attempts(seconds, POLL_SECONDS):
         up = {item.name for item in list_servers() if item.up}
         if up & {*ready} and (backend == STICKY_BACKEND or len(up) == 1):
             return True
-        if time.monotonic() >= deadline:
-            return False
-        time.sleep(POLL_SECONDS)
+    return False
 
 
 def move_entry(runtime: Runtime, ready: Sequence[str]) -> None:
     """Point the stick table at a ready server, unless it already points at one."""
-    servers = real_servers(parse_stat(runtime.ask(stat_command(STICKY_BACKEND))), STICKY_BACKEND)
-    entry = parse_entry(runtime.ask(f"show table {STICKY_BACKEND}"), servers)
+    servers = runtime.servers(STICKY_BACKEND)
+    entry = runtime.writer(servers)
     up = {item.name: item for item in servers if item.up}
     if entry in ready and entry in up:
         return
@@ -182,17 +172,10 @@ def move_entry(runtime: Runtime, ready: Sequence[str]) -> None:
             runtime.tell(command)
 
 
-def sticky_writer(runtime: Runtime) -> str | None:
-    """Return the database writer in this node's stick table."""
-    servers = real_servers(parse_stat(runtime.ask(stat_command(STICKY_BACKEND))), STICKY_BACKEND)
-    return parse_entry(runtime.ask(f"show table {STICKY_BACKEND}"), servers)
-
-
 def run_sessions(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     """List HAProxy's sessions and the hold ports' connections. HAProxy counts the latter under the server ``hold``."""
-    servers = parse_stat(Runtime().ask(stat_command(args.backend or "-1")))
     sessions: dict[str, dict[str, int]] = {}
-    for item in servers:
+    for item in Runtime().stat(args.backend or "-1"):
         if item.backend != SWITCHOVER_BACKEND:
             sessions.setdefault(item.backend, {})[item.name] = item.sessions
     held = query_local_agent("held") or {}
@@ -230,12 +213,12 @@ def run_wait(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, 
 
 def _existing_backends(runtime: Runtime, backends: Sequence[str]) -> list[str]:
     """Filter the backends to those that this HAProxy has. A web node's has no public backends."""
-    known = {item.backend for item in parse_stat(runtime.ask(stat_command()))}
+    known = {item.backend for item in runtime.stat()}
     return [name for name in backends if name in known]
 
 
 def _servers_named(worker: Runtime, name: str) -> list[Server]:
-    return [item for item in parse_stat(worker.ask(stat_command())) if item.name == name]
+    return [item for item in worker.stat() if item.name == name]
 
 
 def _apply_drain(runtime: Runtime, server: str) -> None:
@@ -245,7 +228,7 @@ def _apply_drain(runtime: Runtime, server: str) -> None:
     unchanged here too, so that the caller sees that it is not idle.
     """
     responses: dict[str, str | None] = {}
-    for item in parse_stat(runtime.ask(stat_command())):
+    for item in runtime.stat():
         service = BACKEND_SERVICES.get(item.backend)
         if item.name != server or item.state != "UP" or service is None:
             continue
@@ -276,7 +259,7 @@ def _describe_sessions(servers: Sequence[Server], backends: Sequence[str]) -> st
 
 def run_states(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     runtime = Runtime()
-    servers = parse_stat(runtime.ask(stat_command()))
+    servers = runtime.stat()
     return {
         "servers": [
             {
@@ -292,7 +275,7 @@ def run_states(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[st
             if item.backend != SWITCHOVER_BACKEND and item.name != HOLD_SERVER
         ],
         "held": {item.name: not item.up for item in servers if item.backend == SWITCHOVER_BACKEND},
-        "writer": parse_entry(runtime.ask(f"show table {STICKY_BACKEND}"), real_servers(servers, STICKY_BACKEND)),
+        "writer": runtime.writer(servers),
     }
 
 

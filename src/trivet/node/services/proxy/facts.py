@@ -66,5 +66,9 @@ class ProxiesFacts(ServiceFacts):
         """Return the servers of one backend, in HAProxy's order."""
         return tuple(server for server in self.servers if server.backend == name)
 
+    def usable_servers(self, backend: str) -> list[ProxyServer]:
+        """Return the usable servers of one backend, except its hold server."""
+        return [item for item in self.backend(backend) if item.usable and item.server != HOLD_SERVER]
+
 
 FACTS = ProxiesFacts

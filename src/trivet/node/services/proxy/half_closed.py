@@ -21,18 +21,12 @@ _BACKEND = re.compile(r"^\s+backend=(\S+) .*\baddr=(\S+)")
 SOCKETS = Path("/proc/net/tcp")
 
 
-def end_half_closed(runtime: Runtime, servers: Collection[Server], sockets: Path = SOCKETS) -> int:
-    """Close the half-closed sessions with these servers, and return their number."""
+def end_half_closed(runtime: Runtime, servers: Collection[Server]) -> None:
     busy = [server for server in servers if server.sessions]
-    closed_endpoints = closed_by_servers(sockets.read_text(encoding="ascii"), {server.endpoint for server in busy})
-    if not closed_endpoints:
-        return 0
-    backends = {server.backend for server in busy}
-    sessions = find_sessions(runtime.ask("show sess all"), backends, closed_endpoints)
-    for session in sessions:
-        # Ignore the response: the session may have ended already.
-        runtime.ask(f"shutdown session {session}")
-    return len(sessions)
+    if closed := closed_by_servers(SOCKETS.read_text(encoding="ascii"), {server.endpoint for server in busy}):
+        for session in find_sessions(runtime.ask("show sess all"), {server.backend for server in busy}, closed):
+            # Ignore the response: the session may have ended already.
+            runtime.ask(f"shutdown session {session}")
 
 
 def closed_by_servers(table: str, servers: Collection[tuple[str, int]]) -> set[str]:

@@ -3,8 +3,6 @@
 
 from __future__ import annotations
 
-import csv
-import io
 import socket
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
@@ -12,7 +10,8 @@ from pathlib import Path
 
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import HAPROXY_SOCKET
-from trivet.node.services.proxy.collect import sticky_server
+from trivet.node.services.proxy.collect import stat_rows, sticky_server
+from trivet.node.services.proxy.facts import HOLD_SERVER
 from trivet.node.specs import database, gateway, host
 from trivet.node.specs.registry import BACKENDS, HOLDS
 
@@ -31,7 +30,6 @@ DRAINED_RESPONSE = "up 0%"
 ACTIVE_RESPONSE = "up 100%"
 SWITCHOVER_BACKEND = gateway.SWITCHOVER_BACKEND
 """Has one server as a switch for each backend in HOLD_PORTS. Maintenance sends new connections to the hold port."""
-HOLD_SERVER = "hold"
 HOLD_LIMITS = {name: backend.hold_limit_seconds for name, backend in BACKENDS.items() if backend.hold}
 """The agent releases a hold after this many seconds: its owner has probably died, and few clients wait for 10 s.
 
@@ -112,6 +110,16 @@ class Runtime:
         """Send a command that prints nothing on success."""
         raise_if_rejected(command, self.ask(command))
 
+    def stat(self, backend: str = "-1") -> list[Server]:
+        return parse_stat(self.ask(stat_command(backend)))
+
+    def servers(self, backend: str) -> list[Server]:
+        return real_servers(self.stat(backend), backend)
+
+    def writer(self, servers: Iterable[Server]) -> str | None:
+        """Return the database writer in the stick table. ``servers`` gives the names of the server ids."""
+        return parse_entry(self.ask(f"show table {STICKY_BACKEND}"), real_servers(servers, STICKY_BACKEND))
+
 
 class OldWorker(Runtime):
     """A worker that a reload replaced and that still serves its clients. Commands reach it through the master."""
@@ -145,7 +153,6 @@ def stat_command(backend: str = "-1") -> str:
 
 def parse_stat(response: str) -> list[Server]:
     """Parse ``show stat`` for servers, in configuration order."""
-    rows = csv.DictReader(io.StringIO(response.removeprefix("# ").strip()))
     try:
         return [
             Server(
@@ -160,7 +167,7 @@ def parse_stat(response: str) -> list[Server]:
                 check=row["check_status"] or "",
                 unchanged_seconds=int(row["lastchg"] or 0),
             )
-            for row in rows
+            for row in stat_rows(response)
         ]
     except (KeyError, TypeError, ValueError) as error:
         raise AgentError(f"cannot parse HAProxy's statistics: {error!r}") from error

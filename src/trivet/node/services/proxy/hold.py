@@ -184,7 +184,8 @@ class HoldPort:
                     task = asyncio.current_task()
                     assert task is not None
                     self._spliced[task] = name
-                    self._watch()
+                    if self._watcher is None or self._watcher.done():
+                        self._watcher = asyncio.create_task(self._close_lost())
                     await splice(client, server)
 
     async def _acquire_slot(self) -> None:
@@ -293,10 +294,6 @@ class HoldPort:
             for command in entry_commands(elected):
                 await self._runtime.tell(command)
         return elected
-
-    def _watch(self) -> None:
-        if self._watcher is None or self._watcher.done():
-            self._watcher = asyncio.create_task(self._close_lost())
 
     async def _close_lost(self) -> None:
         """Close the connections to servers that went down, as HAProxy does with its own sessions."""

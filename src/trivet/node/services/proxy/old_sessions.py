@@ -17,10 +17,7 @@ from trivet.node.services.proxy.haproxy import (
     Runtime,
     Server,
     list_old_workers,
-    parse_entry,
-    parse_stat,
     real_servers,
-    stat_command,
 )
 
 HTTP_BACKENDS = ("web", "search", "cache", "purge")
@@ -48,9 +45,8 @@ def close_lost_sessions() -> list[str]:
     if not (workers := list_old_workers()):
         return []
     current = Runtime()
-    servers = parse_stat(current.ask(stat_command()))
-    writer = parse_entry(current.ask(f"show table {STICKY_BACKEND}"), real_servers(servers, STICKY_BACKEND))
-    lost, closed = lost_servers(servers, writer), []
+    servers = current.stat()
+    lost, closed = lost_servers(servers, current.writer(servers)), []
     for worker in workers:
         with contextlib.suppress(AgentError):
             closed += _close_sessions(worker, lost)

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Mapping
 
 from trivet.node.common.clients import ClientConnection
 from trivet.node.health.config import NodeConfig
@@ -51,16 +51,11 @@ def describe_client(client: Mapping[str, str], node_names: Mapping[str, str]) ->
     address = client["addr"].rpartition(":")[0]
     label = f" «{client['name']}»" if client.get("name") else ""
     last_command = client.get("cmd", "").replace("|", " ").upper()
+    states = ", ".join(state for flag, state in _STATES.items() if flag in client["flags"])
     return (
         f"client{label} from {node_names.get(address, address)} (connection {client['id']}): "
-        f"{', '.join(_describe_state(client))} "
-        f"for {client.get('idle', '?')} s, last command {last_command}"
+        f"{states or 'idle'} for {client.get('idle', '?')} s, last command {last_command}"
     )
-
-
-def _describe_state(client: Mapping[str, str]) -> Iterator[str]:
-    states = [label for flag, label in _STATES.items() if flag in client["flags"]]
-    yield from states or ["idle"]
 
 
 class InstanceClients:

@@ -56,13 +56,10 @@ class RedisClient:
 
     def ask(self, *words: str) -> Reply:
         """Send one command and return its reply."""
-        parts = [f"*{len(words)}\r\n".encode()]
-        for arg in words:
-            data = arg.encode()
-            parts.append(b"$%d\r\n%s\r\n" % (len(data), data))
+        request = f"*{len(words)}\r\n" + "".join(f"${len(word.encode())}\r\n{word}\r\n" for word in words)
         try:
             self._socket.settimeout(self._deadline.call())
-            self._socket.sendall(b"".join(parts))
+            self._socket.sendall(request.encode())
             return self._read_reply()
         except OSError as error:
             raise NoAnswer(f"{self._endpoint}: {error}") from error
@@ -131,10 +128,14 @@ def _as_sentinel_view(result: RedisInstance | SentinelView | NoAnswer) -> Sentin
     return result if isinstance(result, SentinelView) else SentinelView(error=str(result))
 
 
+def query_instance(config: NodeConfig, address: str, port: int, deadline: Deadline) -> RedisInstance:
+    with RedisClient(address, port, config.redis_password, deadline) as client:
+        return parse_instance(client.text("INFO"))
+
+
 def instance_facts(config: NodeConfig, port: int, deadline: Deadline) -> RedisInstance:
     try:
-        with RedisClient(config.address, port, config.redis_password, deadline) as client:
-            return parse_instance(client.text("INFO"))
+        return query_instance(config, config.address, port, deadline)
     except (NoAnswer, RedisReplyError) as error:
         return RedisInstance(error=str(error), down=isinstance(error, NotRunning))
 

@@ -19,11 +19,12 @@ import contextlib
 import time
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import asdict
-from typing import Any, TypeVar
+from typing import Any
 
 from trivet.node.common import clients as client_loops
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
+from trivet.node.common.wait import wait_until
 from trivet.node.health.config import NOMINATION_DIRECTORY, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.redis import collect as facts
@@ -53,8 +54,6 @@ BLOCKED_COMMAND = "TRIVET.WITHHELD"
 """Sentinel's ``SLAVEOF`` is renamed to this unknown command, so Redis rejects the whole promotion transaction."""
 NOMINATION_VALID_FRACTION = 2 / 3
 """Share of Sentinel's failover timeout for which a nomination is valid. It needs the rest to see the promotion."""
-
-T = TypeVar("T")
 
 
 def add_commands(subparsers: Subparsers) -> None:
@@ -397,12 +396,6 @@ class Failover:
     def _name(self, address: str) -> str:
         return next((item.name for item in self._config.members if item.address == address), address)
 
-    def _wait(self, check: Callable[[], T | None], seconds: float, message: str, poll: float = POLL_SECONDS) -> T:
-        """Poll until `check` returns a true value. On timeout, raise AgentError with `message`."""
-        deadline = time.monotonic() + seconds
-        while True:
-            if result := check():
-                return result
-            if time.monotonic() >= deadline:
-                raise AgentError(f"{self._instance}: {message} within {seconds:.0f} s")
-            time.sleep(poll)
+    def _wait(self, check: Callable[[], bool], seconds: float, message: str, poll: float = POLL_SECONDS) -> None:
+        if not wait_until(check, seconds, poll):
+            raise AgentError(f"{self._instance}: {message} within {seconds:.0f} s")

@@ -7,6 +7,8 @@ from dataclasses import dataclass, field
 
 from trivet.node.health.facts import ServiceFacts
 
+_MISSING = "no facts were collected"
+
 
 @dataclass(frozen=True, kw_only=True)
 class RedisReplica:
@@ -41,6 +43,10 @@ class RedisInstance(ServiceFacts):
     """The part of ``used_memory`` that does not count toward ``max_memory``: replica buffers."""
 
     @property
+    def is_working_primary(self) -> bool:
+        return self.error is None and self.role == "master" and not self.loading
+
+    @property
     def memory_percent(self) -> float:
         """Usage as Redis counts it for eviction; 0 if memory is unlimited."""
         counted = max(0, self.used_memory - self.uncounted_memory)
@@ -69,6 +75,26 @@ class RedisFacts(ServiceFacts):
 
     instances: dict[str, RedisInstance] = field(default_factory=dict)
     sentinels: dict[str, SentinelView] = field(default_factory=dict)
+
+    def instance(self, name: str) -> RedisInstance:
+        """Return an instance's facts, inheriting the error if Redis could not be queried at all."""
+        if self.error is not None:
+            return RedisInstance(error=self.error, down=self.down)
+        return self.instances.get(name, RedisInstance(error=_MISSING))
+
+    def sentinel(self, name: str) -> SentinelView:
+        if self.error is not None:
+            return SentinelView(error=self.error, down=self.down)
+        return self.sentinels.get(name, SentinelView(error=_MISSING))
+
+    def is_failing_over(self, name: str) -> bool:
+        """Return whether a Sentinel failover or a Redis ``FAILOVER`` is in progress."""
+        sentinel = self.sentinel(name)
+        return (
+            "failover_in_progress" in sentinel.flags
+            or sentinel.failover_state not in ("none", "no-failover", "")
+            or self.instance(name).failover_state != "no-failover"
+        )
 
 
 FACTS = RedisFacts

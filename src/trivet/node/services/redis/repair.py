@@ -14,8 +14,8 @@ from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.health.facts import NodeFacts
 from trivet.node.services.redis import resync
-from trivet.node.services.redis.collect import RedisClient, RedisReplyError, parse_instance
-from trivet.node.services.redis.facts import RedisFacts, RedisInstance, SentinelView
+from trivet.node.services.redis.collect import RedisClient, RedisReplyError, query_instance
+from trivet.node.services.redis.facts import RedisFacts
 from trivet.node.specs.redis import INSTANCES, SENTINEL_PORT
 
 FOLLOW = "follow"
@@ -26,12 +26,12 @@ CALL_SECONDS = 3.0
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    units = tuple(f"redis-{name}" for name in INSTANCES)
-    yield from stopped(view, "redis", units)
-    for name, unit in zip(INSTANCES, units, strict=True):
-        instance = _instance(view.own, name)
-        yield from hung(view, "redis", (unit,), instance.error, partial(_serves_redis, name=name))
-        if primary := _primary_to_follow(view, name):
+    own = view.own.of(RedisFacts)
+    yield from stopped(view, "redis", tuple(f"redis-{name}" for name in INSTANCES))
+    for name in INSTANCES:
+        instance = own.instance(name)
+        yield from hung(view, "redis", (f"redis-{name}",), instance.error, partial(_serves_redis, name=name))
+        if instance.is_working_primary and (primary := _elected_primary(view, name)):
             yield Symptom(
                 service="redis",
                 subject=name,
@@ -42,59 +42,32 @@ def symptoms(view: View) -> Iterator[Symptom]:
             )
     if "redis-sentinel" in view.config.units:
         yield from stopped(view, "redis", ("redis-sentinel",))
-        errors = [_sentinel(view.own, name).error for name in INSTANCES]
+        errors = [own.sentinel(name).error for name in INSTANCES]
         if all(errors):
             yield from hung(view, "redis", ("redis-sentinel",), errors[0], _serves_sentinel)
 
 
-def _instance(facts: NodeFacts, name: str) -> RedisInstance:
-    missing = RedisInstance(error=facts.of(RedisFacts).error or "no facts were collected")
-    return facts.of(RedisFacts).instances.get(name, missing) if facts.of(RedisFacts).error is None else missing
-
-
-def _sentinel(facts: NodeFacts, name: str) -> SentinelView:
-    missing = SentinelView(error=facts.of(RedisFacts).error or "no facts were collected")
-    return facts.of(RedisFacts).sentinels.get(name, missing) if facts.of(RedisFacts).error is None else missing
-
-
 def _serves_redis(facts: NodeFacts, name: str) -> bool:
-    instance = _instance(facts, name)
+    instance = facts.of(RedisFacts).instance(name)
     return instance.error is None and not instance.loading
 
 
 def _serves_sentinel(facts: NodeFacts) -> bool:
-    return any(_sentinel(facts, name).error is None for name in INSTANCES)
-
-
-def _primary_to_follow(view: View, name: str) -> str | None:
-    """If the local instance is wrongly a primary, return the address of the real one."""
-    own = _instance(view.own, name)
-    if own.error is not None or own.role != "master" or own.loading:
-        return None
-    return _elected_primary(view, name)
+    return any(facts.of(RedisFacts).sentinel(name).error is None for name in INSTANCES)
 
 
 def _elected_primary(view: View, name: str) -> str | None:
     """Return another node's address if it is a primary and a majority of Sentinels agree. None during a failover."""
-    views = [sentinel for facts in view.heard.values() if (sentinel := _sentinel(facts, name)).error is None]
-    failing_over = any(
-        sentinel.tilt or sentinel.failover_state not in ("none", "no-failover", "") for sentinel in views
-    )
-    failing_over |= any("failover_in_progress" in sentinel.flags for sentinel in views)
-    failing_over |= any(_instance(facts, name).failover_state != "no-failover" for facts in view.heard.values())
-    if failing_over:
+    heard = [facts.of(RedisFacts) for facts in view.heard.values()]
+    views = [sentinel for redis in heard if (sentinel := redis.sentinel(name)).error is None]
+    if any(sentinel.tilt for sentinel in views) or any(redis.is_failing_over(name) for redis in heard):
         return None
     for member in view.config.members:
-        votes = sum(sentinel.address == member.address for sentinel in views)
+        has_majority = 2 * sum(sentinel.address == member.address for sentinel in views) > len(view.config.members)
         peer = view.peers.get(member.name)
-        if peer is not None and votes * 2 > len(view.config.members) and _is_primary(peer, name):
+        if peer is not None and has_majority and peer.of(RedisFacts).instance(name).is_working_primary:
             return member.address
     return None
-
-
-def _is_primary(facts: NodeFacts, name: str) -> bool:
-    instance = _instance(facts, name)
-    return instance.error is None and instance.role == "master" and not instance.loading
 
 
 def _follow(arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
@@ -102,9 +75,8 @@ def _follow(arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, An
     port = config.terms[INSTANCES[name]]
     deadline = Deadline(CALL_SECONDS)
     try:
-        with RedisClient(primary, port, config.redis_password, deadline) as client:
-            if parse_instance(client.text("INFO")).role != "master":
-                raise AgentError(f"{primary} is no longer the primary of {name}")
+        if query_instance(config, primary, port, deadline).role != "master":
+            raise AgentError(f"{primary} is no longer the primary of {name}")
         with RedisClient(config.address, port, config.redis_password, deadline) as client:
             client.ask("REPLICAOF", primary, str(port))
             client.ask("CONFIG", "REWRITE")

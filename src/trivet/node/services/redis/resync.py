@@ -18,7 +18,7 @@ from trivet.node.common.command import ProgramFailed, run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import REDIS_DIRECTORY, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
-from trivet.node.services.redis.collect import RedisClient, RedisReplyError, parse_instance
+from trivet.node.services.redis.collect import RedisReplyError, query_instance
 from trivet.node.services.redis.facts import RedisInstance
 from trivet.node.specs.redis import ENGINE, INSTANCES
 
@@ -50,7 +50,6 @@ def resync_replica(name: str, primary: str, config: NodeConfig, directory: Path 
     size = _require_primary(name, primary, config).used_memory
     # The unit is in a crash loop. Stop it so that it does not read the files while they are moved.
     run_command(["systemctl", "stop", unit], SYSTEMD_SECONDS)
-    quarantine_dir = ""
     try:
         damage = find_corruption(data_dir, config.terms[ENGINE])
         _require_replica_role(name, primary, data_dir, config)
@@ -119,7 +118,7 @@ def _require_disk_space(data_dir: Path, size: int) -> None:
 def _require_primary(name: str, primary: str, config: NodeConfig) -> RedisInstance:
     """Return the primary's facts. Raise AgentError unless it is a responding primary that has loaded its data."""
     instance = _query_instance(name, primary, config)
-    if instance is None or instance.role != "master" or instance.loading:
+    if instance is None or not instance.is_working_primary:
         raise AgentError(f"{primary} is not a working primary of {name}; no files were moved")
     return instance
 
@@ -138,8 +137,6 @@ def _wait_for_resync(name: str, primary: str, config: NodeConfig) -> float:
 def _query_instance(name: str, address: str, config: NodeConfig) -> RedisInstance | None:
     """Return an instance's facts, or None if it does not respond."""
     try:
-        port = config.terms[INSTANCES[name]]
-        with RedisClient(address, port, config.redis_password, Deadline(CALL_SECONDS)) as client:
-            return parse_instance(client.text("INFO"))
+        return query_instance(config, address, config.terms[INSTANCES[name]], Deadline(CALL_SECONDS))
     except (NoAnswer, RedisReplyError):
         return None
