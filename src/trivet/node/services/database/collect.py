@@ -35,8 +35,7 @@ _QUERY = (
 )
 
 
-def collect(config: NodeConfig, deadline: Deadline) -> DatabaseFacts:
-    del config
+def collect(_config: NodeConfig, deadline: Deadline) -> DatabaseFacts:
     unit = unit_state(UNIT, deadline)
     transfer = running_state_transfer()
     saved = read_grastate(MARIADB_DIRECTORY / "grastate.dat")

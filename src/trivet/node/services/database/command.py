@@ -22,6 +22,7 @@ from trivet.node.common import clients as client_loops
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
+from trivet.node.common.wait import attempts
 from trivet.node.health.config import MARIADB_DIRECTORY, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.database import clients
@@ -83,12 +84,11 @@ def run_status(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
 def run_applied(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Wait until a commit is applied. Polls locally to save round trips, because writes are on hold meanwhile."""
     node = NodeConfig.from_mapping(config)
-    deadline = time.monotonic() + args.wait
-    while True:
+    for _ in attempts(args.wait, POLL_SECONDS):
         committed = database.collect(node, Deadline(TIMEOUT_SECONDS)).last_committed
-        if (committed or 0) >= args.seqno or time.monotonic() >= deadline:
-            return {"last_committed": committed, "applied": (committed or 0) >= args.seqno}
-        time.sleep(POLL_SECONDS)
+        if committed >= args.seqno:
+            break
+    return {"last_committed": committed, "applied": committed >= args.seqno}
 
 
 def run_clients(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
@@ -260,11 +260,8 @@ def recovered_position() -> tuple[str, int] | None:
 
 def fingerprint(directory: Path) -> list[list[int]]:
     """Return the inode, modification time and size of the files that every server start writes to."""
-    entries = []
-    for name in ("ibdata1", "ib_logfile0"):
-        status = (directory / name).stat()
-        entries.append([status.st_ino, status.st_mtime_ns, status.st_size])
-    return entries
+    statuses = ((directory / name).stat() for name in ("ibdata1", "ib_logfile0"))
+    return [[status.st_ino, status.st_mtime_ns, status.st_size] for status in statuses]
 
 
 def bootstrap(config: NodeConfig, position: str) -> MemberReport:
@@ -320,9 +317,9 @@ def allow_bootstrap(path: Path, member_report: MemberReport) -> None:
     replace_file(path, text, 0o660, owner=(owner.st_uid, owner.st_gid))
 
 
-def is_server_running(proc_dir: Path = Path("/proc")) -> bool:
+def is_server_running() -> bool:
     """Return whether a server process exists, inside the systemd unit or not."""
-    for entry in proc_dir.iterdir():
+    for entry in Path("/proc").iterdir():
         if entry.name.isdigit():
             with contextlib.suppress(OSError):
                 if (entry / "comm").read_text(encoding="ascii", errors="replace").strip() in ("mariadbd", "mysqld"):

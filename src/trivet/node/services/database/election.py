@@ -142,7 +142,7 @@ def elect(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> Ele
         return Election(Outcome.UNSETTLED, reason, evidence=table)
     if reason := _inconsistency_reason(received):
         return Election(Outcome.REFUSED, reason, evidence=table, next_command=_manual_command(members, received))
-    winner = _most_advanced(members, received)
+    winner = _most_advanced(members, received).name
     position = received[winner].position
     others = "no other member is ahead" if len(received) > 1 else "it is the only member"
     return Election(Outcome.ELECTED, f"{winner} is at {position}, and {others}", winner, position, table)
@@ -180,9 +180,8 @@ def _unsettled_reason(received: Mapping[str, MemberReport]) -> str | None:
 
 def _inconsistency_reason(received: Mapping[str, MemberReport]) -> str | None:
     """Return why the final positions are inconsistent, or None."""
-    unreadable = {name: report for name, report in received.items() if report.position is None or report.unreadable}
-    if unreadable:
-        details = "; ".join(f"{name}: {report.unreadable}" for name, report in sorted(unreadable.items()))
+    if unreadable := sorted(name for name, report in received.items() if report.position is None or report.unreadable):
+        details = "; ".join(f"{name}: {received[name].unreadable}" for name in unreadable)
         return f"cannot read the position of every member ({details})"
     if len({report.uuid for report in received.values()}) > 1:
         return "the members have different cluster histories (their UUIDs differ)"
@@ -194,10 +193,10 @@ def _inconsistency_reason(received: Mapping[str, MemberReport]) -> str | None:
     return None
 
 
-def _most_advanced(members: Iterable[Member], received: Mapping[str, MemberReport]) -> str:
+def _most_advanced(members: Iterable[Member], received: Mapping[str, MemberReport]) -> Member:
     """Return the member with the highest seqno. The lowest node ID breaks a tie."""
     known_members = [member for member in members if member.name in received]
-    return max(known_members, key=lambda member: (received[member.name].seqno, -member.node_id)).name
+    return max(known_members, key=lambda member: (received[member.name].seqno, -member.node_id))
 
 
 def _manual_command(members: Sequence[Member], received: Mapping[str, MemberReport]) -> str | None:
@@ -205,9 +204,8 @@ def _manual_command(members: Sequence[Member], received: Mapping[str, MemberRepo
     readable = {name: report for name, report in received.items() if report.position is not None}
     if not readable:
         return None
-    name = _most_advanced(members, readable)
-    address = next(member.address for member in members if member.name == name)
-    return f"ssh {address} trivet-agent database bootstrap --position {readable[name].position}"
+    member = _most_advanced(members, readable)
+    return f"ssh {member.address} trivet-agent database bootstrap --position {readable[member.name].position}"
 
 
 def can_auto_recover(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> bool:
@@ -246,7 +244,7 @@ def format_evidence(members: Sequence[Member], reports: Mapping[str, MemberRepor
         values = (report.unit, report.component, report.uuid, str(report.seqno), report.source)
         flags = tuple("yes" if flag else "no" for flag in (report.safe_to_bootstrap, report.view_saved))
         rows.append((member.name, *(value or "-" for value in values), *flags, problem or "-"))
-    widths = [max(len(row[column]) for row in rows) for column in range(len(rows[0]))]
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     lines = ("  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)) for row in rows)
     return "\n".join(line.rstrip() for line in lines)
 

@@ -53,13 +53,13 @@ def symptoms(view: View) -> Iterator[Symptom]:
     database = view.own.of(DatabaseFacts)
     if database.transfer is not None:
         return
-    if len(view.config.members) > 1 and not _has_primary_component(view):
+    if _is_outage(view):
         yield from _outage_symptoms(view)
         return
     yield from _huge_transactions(view)
     yield from stopped(view, "database", ("mariadb",))
     yield from hung(view, "database", ("mariadb",), database.error, serves_database)
-    if view.state("mariadb") == "active" and database.error is None and database.wsrep and _is_out_of_sync(view):
+    if view.state("mariadb") == "active" and database.error is None and database.wsrep and _is_out_of_sync(database):
         yield Symptom(
             service="database",
             subject="mariadb",
@@ -87,20 +87,20 @@ def _huge_transactions(view: View) -> Iterator[Symptom]:
         )
 
 
-def _has_primary_component(view: View) -> bool:
-    """Return whether any member is in a primary component, according to its report or the local HAProxy.
+def _is_outage(view: View) -> bool:
+    """Return whether a multi-node cluster has no primary component, according to the reports and the local HAProxy.
 
     HAProxy checks the databases directly, so dead agents are not mistaken for a cluster outage.
     """
     others = {member.name for member in view.config.members} - {view.config.name}
-    writers = view.own.of(ProxiesFacts).backend(WRITER_BACKEND) if view.own.of(ProxiesFacts).error is None else ()
+    proxies = view.own.of(ProxiesFacts)
+    writers = proxies.backend(WRITER_BACKEND) if proxies.error is None else ()
     ready = any(server.server in others and server.status.startswith(("UP", "DRAIN")) for server in writers)
-    return ready or any(report.primary for report in view.reports.values())
+    return len(view.config.members) > 1 and not ready and not any(report.primary for report in view.reports.values())
 
 
-def _is_out_of_sync(view: View) -> bool:
+def _is_out_of_sync(database: DatabaseFacts) -> bool:
     """Return whether the member is disconnected or in a state that is not part of a normal state transfer."""
-    database = view.own.of(DatabaseFacts)
     if database.cluster_status != "Primary" or not database.connected:
         return True
     # Joining, Joiner, Joined, Donor/Desynced and Waiting are transient.
@@ -164,7 +164,7 @@ def _down_backends(config: NodeConfig, up: UpServers) -> tuple[str, ...]:
 
 
 def _is_waiting_for_peers(view: View, unit: str) -> bool:
-    return unit == "mariadb" and len(view.config.members) > 1 and not _has_primary_component(view)
+    return unit == "mariadb" and _is_outage(view)
 
 
 def _crash_loop_advice(view: View, unit: str) -> str:

@@ -25,7 +25,7 @@ def findings(cluster: Cluster) -> Iterator[Finding]:
     node_findings = [finding for finding in results if finding is not None]
     yield from node_findings
     yield from _informational_findings(cluster)
-    yield from _check_cluster(cluster)
+    yield from _check_cluster(cluster, {node: facts.of(DatabaseFacts) for node, facts in cluster.members()})
     yield from server_findings(cluster, SERVICE, ("db_writer", "db_reader"), node_findings)
     yield from hold_findings(cluster, SERVICE, ("db_writer",))
     yield from _check_writer(cluster)
@@ -69,12 +69,12 @@ def _informational_findings(cluster: Cluster) -> Iterator[Finding]:
 
 def _check_membership(database: DatabaseFacts, backup: BackupFacts) -> tuple[State, str] | None:
     """Return the state and reason to report for a responding Galera member, or None."""
-    if backup.made_by and database.cluster_status == "Primary" and database.state.startswith("Donor"):
-        return State.HEALTHY, f"is desynced for a backup, so it does not slow down writes ({backup.made_by})"
-    if database.cluster_status == "Primary" and database.state.startswith(_TRANSFER_STATES):
-        return State.BUSY, f"is {database.state}"
     if database.cluster_status != "Primary":
         return State.BROKEN, f"is not in a primary component ({database.cluster_status}, {database.state})"
+    if backup.made_by and database.state.startswith("Donor"):
+        return State.HEALTHY, f"is desynced for a backup, so it does not slow down writes ({backup.made_by})"
+    if database.state.startswith(_TRANSFER_STATES):
+        return State.BUSY, f"is {database.state}"
     if not database.connected:
         return State.BROKEN, "is not connected to the cluster"
     if database.state != "Synced":
@@ -86,21 +86,17 @@ def _check_membership(database: DatabaseFacts, backup: BackupFacts) -> tuple[Sta
     return None
 
 
-def _primary_members(cluster: Cluster) -> dict[str, DatabaseFacts]:
-    """Return the responding members that are in a primary component."""
-    return {
+def _check_cluster(cluster: Cluster, views: dict[str, DatabaseFacts]) -> Iterator[Finding]:
+    if views and cluster.expectation.count > 1 and all(map(_is_outside_primary, views.values())):
+        reason = f"no member is in a primary component (checked: {join_names(list(views))})"
+        yield Finding(
+            SERVICE, None, State.BROKEN, reason, f"trivet recover {cluster.expectation.argument} database --plan"
+        )
+    members = {
         node: database
-        for node, facts in cluster.members()
-        if (database := facts.of(DatabaseFacts)).error is None
-        and database.wsrep
-        and database.cluster_status == "Primary"
+        for node, database in views.items()
+        if database.error is None and database.wsrep and database.cluster_status == "Primary"
     }
-
-
-def _check_cluster(cluster: Cluster) -> Iterator[Finding]:
-    members = _primary_members(cluster)
-    if not members and (outage := _check_outage(cluster)):
-        yield outage
     uuids: dict[str, list[str]] = {}
     for node, database in members.items():
         uuids.setdefault(database.cluster_uuid, []).append(node)
@@ -112,29 +108,13 @@ def _check_cluster(cluster: Cluster) -> Iterator[Finding]:
     if not sizes:
         return
     absent = frozenset(node.name for node in cluster.expectation.nodes) - members.keys()
-    transitioning = frozenset(node for node, facts in cluster.members() if _is_transitioning(facts.of(DatabaseFacts)))
+    transitioning = frozenset(node for node, database in views.items() if _is_transitioning(database))
     size_summary = ", ".join(f"{node} sees {size}" for node, size in sizes.items())
     reason = f"the cluster should have {expected} members: {size_summary}"
     if absent:
         reason += f"; missing: {join_names(absent)}"
     command = cluster.on(next(iter(sizes)), "trivet-agent database status")
     yield Finding(SERVICE, None, cluster.absence(SERVICE, absent, transitioning), reason, command)
-
-
-def _check_outage(cluster: Cluster) -> Finding | None:
-    """Report an outage if every checked member of a multi-node cluster is known to be outside a primary component."""
-    members = dict(cluster.members())
-    is_clustered = cluster.expectation.count > 1
-    if (
-        not members
-        or not is_clustered
-        or not all(_is_outside_primary(facts.of(DatabaseFacts)) for facts in members.values())
-    ):
-        return None
-    reason = f"no member is in a primary component (checked: {join_names(list(members))})"
-    return Finding(
-        SERVICE, None, State.BROKEN, reason, f"trivet recover {cluster.expectation.argument} database --plan"
-    )
 
 
 def _is_outside_primary(database: DatabaseFacts) -> bool:

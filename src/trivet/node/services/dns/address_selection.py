@@ -47,15 +47,15 @@ class AddressSelector:
         if address in self._seen:
             self._seen[address] = max(self._seen[address], moment)
 
-    def record_report(self, node: str, report: DnsFacts, asked: float) -> None:
+    def record_report(self, node: str, report: DnsFacts, requested_at: float) -> None:
         """Record another watcher's report.
 
         Args:
             requested_at: when the request was sent. Ages count from then, so relaying never makes them newer.
         """
-        self._votes[node] = (asked, report.follows)
+        self._votes[node] = (requested_at, report.follows)
         for address, age in report.seen.items():
-            self.record_response(address, asked - age)
+            self.record_response(address, requested_at - age)
 
     def mark_uncertain(self, moment: float) -> None:
         """Keep all gateway addresses for now: a node that serves but has no working watcher may hold any of them."""

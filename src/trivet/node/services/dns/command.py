@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from trivet.node.common.errors import AgentError
+from trivet.node.common.wait import attempts
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.dns import challenges
@@ -45,11 +46,13 @@ def run_watch(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
 
 def run_status(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Return the watcher's report. Fail if the watcher or gdnsd is down; a provider error is only reported."""
-    node, settings, deadline = NodeConfig.from_mapping(config), Settings.load(), time.monotonic() + args.wait
-    while error := (facts := collect(node, Deadline(CHECK_SECONDS))).error or facts.server.error:
-        if time.monotonic() >= deadline:
-            raise AgentError(f"{error}; see journalctl -u {WATCHER_UNIT if facts.error else SERVER_UNIT}")
-        time.sleep(0.2)
+    node, settings = NodeConfig.from_mapping(config), Settings.load()
+    for _ in attempts(args.wait, 0.2):
+        facts = collect(node, Deadline(CHECK_SECONDS))
+        if not (error := facts.error or facts.server.error):
+            break
+    else:
+        raise AgentError(f"{error}; see journalctl -u {WATCHER_UNIT if facts.error else SERVER_UNIT}")
     return {
         "publisher": settings.publisher,
         "names": settings.names,

@@ -74,10 +74,8 @@ def publish(settings: Settings, answers: Sequence[str]) -> None:
     general, edge_records = settings.split_addresses(answers)
     if settings.publisher == GDNSD:
         # A zone reload takes milliseconds and drops no queries. gdnsd's extfile plugin takes over two seconds.
-        for suffix, addresses in (
-            ("", general),
-            *((f".{name}", edge_addresses) for name, edge_addresses in edge_records.items()),
-        ):
+        by_suffix = {"": general} | {f".{name}": addresses for name, addresses in edge_records.items()}
+        for suffix, addresses in by_suffix.items():
             records = "".join(f"@ A {address}\n" for address in addresses)
             replace_file(Path(f"{ADDRESSES_FILE.default}{suffix}"), records, 0o644, sync=False)
         failure = _run(["gdnsdctl", "-i", "reload-zones"], "", {}, UPDATE_SECONDS, [])

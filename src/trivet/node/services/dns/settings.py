@@ -61,7 +61,7 @@ class Settings:
     def split_addresses(self, answers: Sequence[str]) -> tuple[list[str], dict[str, list[str]]]:
         """Split addresses into those for ``names`` and those for each edge name, which fall back to the former."""
         general = [address for address in answers if address in self.addresses]
-        healthy = {
-            name: [address for address in addresses if address in answers] for name, addresses in self.edges.items()
+        return general, {
+            name: [address for address in addresses if address in answers] or general
+            for name, addresses in self.edges.items()
         }
-        return general, {name: addresses or general for name, addresses in healthy.items()}

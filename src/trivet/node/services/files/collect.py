@@ -13,6 +13,7 @@ import time
 import xml.etree.ElementTree as ElementTree
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 from trivet.node.health.collector import Collect
@@ -34,16 +35,8 @@ MIN_MARK_AGE_SECONDS = 10.0
 _LOCKED = ("another transaction is in progress", "locking failed")
 
 
-def collect(config: NodeConfig, deadline: Deadline) -> FilesFacts:
-    return _collect(config, deadline, heal=True)
-
-
-def collect_without_heal(config: NodeConfig, deadline: Deadline) -> FilesFacts:
-    """Collect without the heal report, which connects to every brick and accounts for 80% of the cost."""
-    return _collect(config, deadline, heal=False)
-
-
-def _collect(config: NodeConfig, deadline: Deadline, *, heal: bool) -> FilesFacts:
+def collect(config: NodeConfig, deadline: Deadline, *, heal: bool = True) -> FilesFacts:
+    """Collect the facts. The ``heal`` report connects to every brick and accounts for 80% of the cost."""
     if config.web_only:
         return client_facts(run_parallel({"files: mount": lambda: mount_facts(config)}, deadline.left()))
     volume = config.terms[VOLUME]
@@ -67,14 +60,14 @@ def _collect(config: NodeConfig, deadline: Deadline, *, heal: bool) -> FilesFact
 
 
 def client_facts(results: Mapping[str, FilesFacts | NoAnswer]) -> FilesFacts:
-    """Return the facts of a web node, which only mounts the volume. A timeout means that the mount is hung."""
+    """Return the facts of the mount, which is all that a web node has. A timeout means that the mount is hung."""
     mount = results["files: mount"]
     return FilesFacts(mounted=True, mount_error=str(mount)) if isinstance(mount, NoAnswer) else mount
 
 
 def merge_results(facts: FilesFacts, results: Mapping[str, FilesFacts | NoAnswer]) -> FilesFacts:
     """Merge the result or error of each query into the facts."""
-    peers, mount = results["files: peers"], results["files: mount"]
+    peers, mount = results["files: peers"], client_facts(results)
     heal = results.get("files: heal", FilesFacts())
     if isinstance(peers, NoAnswer):
         facts = replace(facts, error=str(peers), down=facts.glusterd in ("inactive", "failed", "masked"))
@@ -82,9 +75,6 @@ def merge_results(facts: FilesFacts, results: Mapping[str, FilesFacts | NoAnswer
         facts = replace(facts, peers=peers.peers)
     heal_fields = {"heal_error": str(heal)} if isinstance(heal, NoAnswer) else {"heal": heal.heal}
     facts = replace(facts, **heal_fields)
-    if isinstance(mount, NoAnswer):
-        # A timeout means that the mount is hung.
-        return replace(facts, mounted=True, mount_error=str(mount))
     return replace(
         facts,
         mounted=mount.mounted,
@@ -240,4 +230,4 @@ def _read_marks(path: Path) -> tuple[float, ...]:
         return ()
 
 
-COLLECT = Collect(facts=FilesFacts, full=collect, often=collect_without_heal)
+COLLECT = Collect(facts=FilesFacts, full=collect, often=partial(collect, heal=False))

@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from trivet.node.common.errors import AgentError
+from trivet.node.common.wait import attempts
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 from trivet.node.specs.files import VOLUME
@@ -31,14 +32,12 @@ def run_heal(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
     started = time.monotonic()
     volume = NodeConfig.from_mapping(config).terms[VOLUME]
     gluster("volume", "heal", volume)
-    while True:
+    for _ in attempts(started + args.timeout - time.monotonic(), POLL_SECONDS):
         pending = pending_entries(gluster("volume", "heal", volume, "info", "--xml"))
         if pending == 0:
             return {"volume": volume, "pending": 0, "seconds": round(time.monotonic() - started, 3)}
-        if time.monotonic() - started >= args.timeout:
-            reason = "a brick is not responding" if pending is None else f"{pending} entries still need healing"
-            raise AgentError(f"volume {volume}: {reason} after {args.timeout:.0f} s")
-        time.sleep(POLL_SECONDS)
+    reason = "a brick is not responding" if pending is None else f"{pending} entries still need healing"
+    raise AgentError(f"volume {volume}: {reason} after {args.timeout:.0f} s")
 
 
 def pending_entries(output: str) -> int | None:

@@ -36,15 +36,14 @@ def symptoms(view: View) -> Iterator[Symptom]:
     files = view.own.of(FilesFacts)
     yield from stopped(view, "files", ("glusterd",))
     if view.state("glusterd") == "active":
-        yield from _daemon_symptoms(view)
+        yield from _daemon_symptoms(view, files)
     yield from stopped(view, "files", ("trivet-shared",))
     error = files.mount_error if files.mounted else "it is not mounted"
     yield from hung(view, "files", ("trivet-shared",), error, lambda facts: facts.of(FilesFacts).writable)
 
 
-def _daemon_symptoms(view: View) -> Iterator[Symptom]:
+def _daemon_symptoms(view: View, files: FilesFacts) -> Iterator[Symptom]:
     """Check glusterd and the processes that it manages. Restarting glusterd is safe: its bricks keep running."""
-    files = view.own.of(FilesFacts)
     if files.error is not None:
         yield from hung(view, "files", ("glusterd",), files.error, lambda facts: facts.of(FilesFacts).error is None)
         return

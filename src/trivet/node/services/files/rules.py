@@ -14,21 +14,20 @@ SERVICE = "files"
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    for node, facts in cluster.members():
-        if unreachable := cluster.unresponsive_finding(
-            SERVICE, node, facts.of(FilesFacts), "glusterd", facts.of(FilesFacts).glusterd
-        ):
+    members = {node: facts.of(FilesFacts) for node, facts in cluster.members()}
+    machines = {node: facts.of(FilesFacts) for node, facts in cluster.machines()}
+    for node, files in machines.items():
+        if node not in members:
+            yield from _check_client(cluster, node, files)
+        elif unreachable := cluster.unresponsive_finding(SERVICE, node, files, "glusterd", files.glusterd):
             yield unreachable
         else:
-            yield from _check_pool(cluster, node, facts.of(FilesFacts))
-            yield from _check_processes(cluster, node, facts.of(FilesFacts))
-            yield from _check_mount(cluster, node, facts.of(FilesFacts))
-    members = {name for name, _ in cluster.members()}
-    for node, facts in cluster.machines():
-        if node not in members:
-            yield from _check_client(cluster, node, facts.of(FilesFacts))
-    yield from _check_healing(cluster)
-    yield from _check_write_marks(cluster)
+            yield from _check_pool(cluster, node, files)
+            yield from _check_processes(cluster, node, files)
+            yield from _check_mount(cluster, node, files)
+    if members and cluster.expectation.count != 1:
+        yield from _check_healing(cluster, members)
+    yield from _check_write_marks(cluster, members, machines)
 
 
 def _check_client(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Finding]:
@@ -89,24 +88,19 @@ def _check_mount(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Fin
         yield Finding(SERVICE, node, cluster.absence(SERVICE, lost, frozenset()), reason, command)
 
 
-def _check_healing(cluster: Cluster) -> Iterator[Finding]:
-    volume = cluster.terms[VOLUME]
-    if cluster.expectation.count == 1:
-        return
+def _check_healing(cluster: Cluster, members: dict[str, FilesFacts]) -> Iterator[Finding]:
+    info = f"gluster volume heal {cluster.terms[VOLUME]} info"
     pending: dict[str, int] = {}
-    split: dict[str, int] = {}
-    alive = [(node, facts.of(FilesFacts)) for node, facts in cluster.members() if facts.of(FilesFacts).error is None]
-    if alive and not any(files.heal_asked for _, files in alive):
-        node = alive[0][0]
-        command = cluster.on(node, f"gluster volume heal {volume} info summary")
+    split_brain = 0
+    alive = [node for node, files in members.items() if files.error is None]
+    asked = {node: members[node] for node in alive if members[node].heal_asked}
+    if alive and not asked:
+        command = cluster.on(alive[0], f"{info} summary")
         yield Finding(SERVICE, None, State.UNKNOWN, "no node was queried for the heal status", command)
-    for node, files in alive:
-        if not files.heal_asked:
-            continue
-        command = cluster.on(node, f"gluster volume heal {volume} info summary")
+    for node, files in asked.items():
+        command = cluster.on(node, f"{info} summary")
         if files.heal_error is not None:
-            reason = f"cannot read the heal status: {files.heal_error}"
-            yield Finding(SERVICE, node, State.UNKNOWN, reason, command)
+            yield Finding(SERVICE, node, State.UNKNOWN, f"cannot read the heal status: {files.heal_error}", command)
             continue
         lost = frozenset(
             cluster.expectation.node_at(brick.brick.partition(":")[0]) or brick.brick
@@ -120,40 +114,29 @@ def _check_healing(cluster: Cluster) -> Iterator[Finding]:
             reason = f"sees {len(files.heal)} of {cluster.expectation.count} bricks"
             yield Finding(SERVICE, node, State.BROKEN, reason, command)
         for brick in files.heal:
+            # The bricks count the same files, so the maximum is more accurate than the sum.
+            split_brain = max(split_brain, brick.split_brain or 0)
             pending[brick.brick] = max(pending.get(brick.brick, 0), brick.pending or 0)
-            split[brick.brick] = max(split.get(brick.brick, 0), brick.split_brain or 0)
-    yield from _check_heal_counts(cluster, pending, split)
+    first = next(iter(members))
+    if split_brain:
+        reason = f"{format_count(split_brain, 'file')} in split-brain"
+        yield Finding(SERVICE, None, State.BROKEN, reason, cluster.on(first, f"{info} split-brain"))
+    if bricks := [brick.partition(":")[0] for brick, count in pending.items() if count]:
+        reason = f"{format_count(max(pending.values()), 'file')} to heal (reported by {join_names(bricks)})"
+        yield Finding(SERVICE, None, State.BUSY, reason, cluster.on(first, f"{info} summary"))
 
 
-def _check_heal_counts(cluster: Cluster, pending: dict[str, int], split: dict[str, int]) -> Iterator[Finding]:
-    volume = cluster.terms[VOLUME]
-    node = next((name for name, _ in cluster.members()), None)
-    if node is None:
-        return
-    if sum(split.values()):
-        # The bricks count the same files, so the maximum is more accurate than the sum.
-        reason = f"{format_count(max(split.values()), 'file')} in split-brain"
-        command = cluster.on(node, f"gluster volume heal {volume} info split-brain")
-        yield Finding(SERVICE, None, State.BROKEN, reason, command)
-    if sum(pending.values()):
-        bricks = join_names([brick.partition(":")[0] for brick, count in pending.items() if count])
-        reason = f"{format_count(max(pending.values()), 'file')} to heal (reported by {bricks})"
-        command = cluster.on(node, f"gluster volume heal {volume} info summary")
-        yield Finding(SERVICE, None, State.BUSY, reason, command)
-
-
-def _check_write_marks(cluster: Cluster) -> Iterator[Finding]:
+def _check_write_marks(
+    cluster: Cluster, members: dict[str, FilesFacts], machines: dict[str, FilesFacts]
+) -> Iterator[Finding]:
     """Check that each member's earlier write mark is visible on all other machines."""
     mount = cluster.terms[MOUNT]
     # Web nodes only act as readers here; their own marks are not checked.
-    readers = {node: facts.of(FilesFacts) for node, facts in cluster.machines() if facts.of(FilesFacts).writable}
-    members = {name for name, _ in cluster.members()}
-    for writer, files in readers.items():
-        if writer not in members:
-            continue
+    readers = {node: files for node, files in machines.items() if files.writable}
+    for writer, files in members.items():
         written, previous = files.written, files.previous
         # Marks cannot be compared after the clock was set back.
-        if written is None or previous is None or previous >= written:
+        if not files.writable or written is None or previous is None or previous >= written:
             continue
         stale_readers = [
             node

@@ -43,8 +43,9 @@ def run_test(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
     )
     queued = QUEUED.search(transcript)
     if queued is None:
-        # A relay on this machine accepted the message directly.
-        return {"state": "taken", "relay": "", "said": _last_reply(transcript)}
+        # A relay on this machine accepted the message directly, with its last 250 reply.
+        replies = re.findall(r"(?m)^<-- (250 .*)$", transcript)
+        return {"state": "taken", "relay": "", "said": replies[-1] if replies else ""}
     while True:
         argv = ["journalctl", "--quiet", "--output=cat", "--identifier=postfix/smtp", f"--since=@{int(started)}"]
         if status := delivery_status(queued[1], run_command(argv, SEND_SECONDS).stdout):
@@ -92,9 +93,3 @@ def send_mail(to: str, message: str) -> str:
         errors = [line for line in result.stdout.splitlines() if line.startswith(("sendmail:", "msmtp:"))]
         raise AgentError(f"the message was rejected: {(errors or ['no reason was given'])[0]}")
     return result.stdout
-
-
-def _last_reply(transcript: str) -> str:
-    """Return the server's last 250 reply, which acknowledges the message."""
-    replies = re.findall(r"(?m)^<-- (250 .*)$", transcript)
-    return replies[-1] if replies else ""

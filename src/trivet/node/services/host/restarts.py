@@ -7,8 +7,9 @@ automatic restarts, and the journal has the time of each.
 
 from __future__ import annotations
 
+import contextlib
 import json
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from time import monotonic
 
 from trivet.node.health.external import Deadline, NoAnswer, run
@@ -34,14 +35,13 @@ def collect(units: Iterable[str], loaded: Mapping[str, str], remaining_seconds: 
         remaining_seconds: The time until the caller's deadline.
     """
     deadline = Deadline(min(TIMEOUT_SECONDS, remaining_seconds - _SPARE_SECONDS))
-    try:
+    with contextlib.suppress(NoAnswer):
         names = full_names(units, loaded)
-        if restarted := recently_restarted(_show_properties(names, deadline), monotonic()):
+        properties = run(["systemctl", "show", f"--property={_PROPERTIES}", "--", *names], deadline).stdout
+        if restarted := recently_restarted(properties, monotonic()):
             return parse_restart_times(
                 {name: names[name] for name in restarted}, _read_restart_log(restarted, deadline)
             )
-    except NoAnswer:
-        pass
     return {}
 
 
@@ -70,23 +70,12 @@ def recently_restarted(output: str, now: float) -> list[str]:
 def parse_restart_times(names: Mapping[str, str], lines: str) -> dict[str, tuple[float, ...]]:
     """Parse journal lines (``--output=json``) into restart times by unit."""
     times: dict[str, list[float]] = {}
-    for unit, timestamp in _entries(lines):
-        if unit in names:
-            times.setdefault(names[unit], []).append(timestamp)
-    return {unit: tuple(sorted(timestamps)) for unit, timestamps in times.items()}
-
-
-def _entries(lines: str) -> Iterator[tuple[str, float]]:
     for line in lines.splitlines():
-        try:
+        with contextlib.suppress(ValueError, TypeError, KeyError):
             entry = json.loads(line)
-            yield str(entry["UNIT"]), int(entry["__REALTIME_TIMESTAMP"]) / 1e6
-        except (ValueError, TypeError, KeyError):
-            continue
-
-
-def _show_properties(names: Iterable[str], deadline: Deadline) -> str:
-    return run(["systemctl", "show", f"--property={_PROPERTIES}", "--", *names], deadline).stdout
+            timestamp = int(entry["__REALTIME_TIMESTAMP"]) / 1e6
+            times.setdefault(names[entry["UNIT"]], []).append(timestamp)
+    return {unit: tuple(sorted(timestamps)) for unit, timestamps in times.items()}
 
 
 def _read_restart_log(names: Iterable[str], deadline: Deadline) -> str:

@@ -105,12 +105,12 @@ def _check_maintenance(cluster: Cluster, node: str, host: HostFacts) -> Iterator
 def _pending_finding(cluster: Cluster, node: str, item: Pending) -> Finding:
     """Return a note, because the service still works with its old configuration."""
     since = "" if item.since is None else f" since {format_utc(item.since)}"
-    pending_action, subcommand = (
-        ("a restart by the next rollout", "node restart") if item.kind == RESTART else ("a reload", "converge")
-    )
-    command = f"trivet {subcommand} {cluster.expectation.argument}"
-    if item.kind == RESTART and len(cluster.expectation.nodes) == 1:
+    if item.kind != RESTART:
+        pending_action, command = "a reload", f"trivet converge {cluster.expectation.argument}"
+    elif len(cluster.expectation.nodes) == 1:
         pending_action, command = "a reboot (with downtime)", cluster.on(node, "reboot")
+    else:
+        pending_action, command = "a restart by the next rollout", f"trivet node restart {cluster.expectation.argument}"
     reason = f"{item.service} is waiting for {pending_action}{since}" + (f": {item.reason}" if item.reason else "")
     return Finding(SERVICE, node, State.HEALTHY, reason, command)
 

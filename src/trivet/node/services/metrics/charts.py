@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 
 @dataclass(frozen=True)
@@ -19,7 +19,7 @@ class Chart:
     name: str
     title: str
     unit: str
-    lines: Mapping[str, str] = field(default_factory=dict)
+    lines: Mapping[str, str]
 
 
 def quantile(share: float, window: str = "$window", offset: str = "", series: str = "trivet_php_seconds_bucket") -> str:

@@ -80,12 +80,11 @@ def run_figures(args: argparse.Namespace, config: Config) -> dict[str, Any]:
 
 def run_query(args: argparse.Namespace, config: Config) -> dict[str, Any]:
     store, now = _store(config), time.time()
-    results = {name: store.values(query, now) for name, query in json.loads(args.queries).items()}
-    return {
-        "series": {
-            name: [{"labels": labels, "value": value} for labels, value in series] for name, series in results.items()
-        }
+    series = {
+        name: [{"labels": labels, "value": value} for labels, value in store.values(query, now)]
+        for name, query in json.loads(args.queries).items()
     }
+    return {"series": series}
 
 
 def run_details(args: argparse.Namespace, _config: Config) -> dict[str, Any]:

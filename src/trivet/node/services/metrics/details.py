@@ -153,9 +153,7 @@ def open_details(path: Path) -> Iterator[Details]:
             METRICS_DETAILS.checked({"format": connection.execute("PRAGMA user_version").fetchone()[0] or FIRST})
             connection.executescript(f"PRAGMA synchronous = OFF; PRAGMA cache_size = -512; {TABLES}")
             yield Details(connection)
-    except LaterFormat as error:
-        raise AgentError(f"{path}: {error}") from error
-    except sqlite3.Error as error:
+    except (LaterFormat, sqlite3.Error) as error:
         if getattr(error, "sqlite_errorcode", 0) in (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB):
             path.unlink(missing_ok=True)
         raise AgentError(f"{path}: {error}") from error

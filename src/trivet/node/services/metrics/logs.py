@@ -82,30 +82,20 @@ def follow(read: Callable[[], None]) -> NoReturn:
         time.sleep(INTERVAL_SECONDS)
 
 
-class SlowLog:
-    def __init__(self) -> None:
-        self._tail = Tail(SLOW_LOG_BYTES)
+def read_slow_log(tail: Tail) -> None:
+    if entries := list(islice(parse_statements(tail.read(SLOW_LOG.default)), MAX_ENTRIES_PER_ROUND)):
+        with open_details(DETAILS_FILE.default) as details:
+            details.add_statements(entries)
 
-    def read(self) -> None:
-        if entries := list(islice(parse_statements(self._tail.read(SLOW_LOG.default)), MAX_ENTRIES_PER_ROUND)):
+
+def read_exception_log(config: NodeConfig, tail: Tail) -> None:
+    """Read the active instance's exception log. Web nodes leave a shared log to the service nodes."""
+    name = instance.current()
+    for directory in app_log_directories(instance.load(name))[:1] if name else ():
+        shared = directory.is_relative_to(config.terms[MOUNT])
+        if shared and config.web_only:
+            return
+        if entries := list(islice(parse_errors(tail.read(directory / EXCEPTIONS)), MAX_ENTRIES_PER_ROUND)):
             with open_details(DETAILS_FILE.default) as details:
-                details.add_statements(entries)
-
-
-class ExceptionLog:
-    """The active instance's exception log. Web nodes leave a shared log to the service nodes."""
-
-    def __init__(self, config: NodeConfig) -> None:
-        self._config = config
-        self._tail = Tail()
-
-    def read(self) -> None:
-        name = instance.current()
-        for directory in app_log_directories(instance.load(name))[:1] if name else ():
-            shared = directory.is_relative_to(self._config.terms[MOUNT])
-            if shared and self._config.web_only:
-                return
-            if entries := list(islice(parse_errors(self._tail.read(directory / EXCEPTIONS)), MAX_ENTRIES_PER_ROUND)):
-                with open_details(DETAILS_FILE.default) as details:
-                    for item in entries:
-                        details.add_error(item, time.time(), shared=shared)
+                for item in entries:
+                    details.add_error(item, time.time(), shared=shared)

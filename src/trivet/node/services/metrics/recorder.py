@@ -77,7 +77,9 @@ class Recorder:
         raise AgentError("a recorder thread exited unexpectedly")
 
     def _background_tasks(self) -> list[Callable[[], NoReturn]]:
-        readers = [logs.ExceptionLog(self._config).read, *(() if self._config.web_only else (logs.SlowLog().read,))]
+        readers = [partial(logs.read_exception_log, self._config, logs.Tail())]
+        if not self._config.web_only:
+            readers.append(partial(logs.read_slow_log, logs.Tail(logs.SLOW_LOG_BYTES)))
         return [self._receiver.serve, self._exporter.serve, *(partial(logs.follow, read) for read in readers)]
 
     def _poll_until(self, timestamp: int) -> list[int]:

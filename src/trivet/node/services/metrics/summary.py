@@ -21,10 +21,11 @@ def summarize(store: Store, now: float, seconds: int, route: str = "") -> dict[s
     """Return the charts and routes of the last ``seconds``, for all requests or for one route."""
     route_seconds = min(seconds, MAX_ROUTE_SECONDS)
     selector = f"{{route={quoted(route)}}}" if route else ""
-    step = INTERVAL_SECONDS * -(-(route_seconds if route else seconds) // (POINTS * INTERVAL_SECONDS))
+    chart_seconds = route_seconds if route else seconds
+    step = INTERVAL_SECONDS * -(-chart_seconds // (POINTS * INTERVAL_SECONDS))
     # End at the last round that every machine has sent.
     end = int(now - 3) // INTERVAL_SECONDS * INTERVAL_SECONDS
-    start = end - (route_seconds if route else seconds) // step * step
+    start = end - chart_seconds // step * step
     return {
         "start": start,
         "step": step,

@@ -16,6 +16,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from trivet.node.common.wait import attempts
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning, run
 from trivet.node.services.rabbitmq import queries
@@ -155,14 +156,11 @@ class Member:
 
     def _boot(self) -> None:
         _systemctl("start", "--no-block", UNIT)
-        deadline = time.monotonic() + BOOT_SECONDS
-        while True:
+        for _ in attempts(BOOT_SECONDS, POLL_SECONDS):
             with contextlib.suppress(NoAnswer, BrokerError):
                 if self.status()["up"]:
                     return
-            if time.monotonic() > deadline:
-                raise NoAnswer(f"{self.name} did not start within {BOOT_SECONDS:.0f} s")
-            time.sleep(POLL_SECONDS)
+        raise NoAnswer(f"{self.name} did not start within {BOOT_SECONDS:.0f} s")
 
     def _join(self, peer: str) -> None:
         self.broker.evaluate(_STOP, JOIN_SECONDS)
@@ -180,18 +178,14 @@ class Member:
     def _mark(self) -> None:
         (self.directory / MARKER_FILE).touch()
 
-    def settle(self, seconds: float) -> tuple[bool, str]:
-        """Wait until the broker is a member with a replica of every queue. Return success and the reason if not."""
+    def settle(self, seconds: float) -> str | None:
+        """Wait until the broker is a member with a replica of every queue. Return the reason if it is not."""
         deadline = time.monotonic() + seconds
-        while True:
-            missing = self.not_ready_reason()
-            if missing is None:
-                return True, ""
-            if time.monotonic() > deadline:
-                return False, missing
+        while (missing := self.not_ready_reason()) is not None and time.monotonic() <= deadline:
             time.sleep(POLL_SECONDS)
             with contextlib.suppress(NoAnswer, BrokerError):
                 self.grow()
+        return missing
 
     def not_ready_reason(self) -> str | None:
         """Return why the broker is not a fully working member, or None if it is."""
@@ -228,16 +222,12 @@ class Member:
 
         First wait up to `seconds` until no queue depends on this node. If one still does, raise BrokerError.
         """
-        deadline = time.monotonic() + seconds
-        while critical := self.critical_queues():
-            if time.monotonic() > deadline:
-                raise BrokerError(
-                    f"{self.node} is needed by {len(critical)} queues: "
-                    f"{', '.join(critical[: queries.MAX_LISTED_QUEUES])}"
-                )
-            time.sleep(POLL_SECONDS)
-        result: Mapping[str, Any] = self.broker.evaluate(_ENTER_MAINTENANCE, JOIN_SECONDS)
-        return result
+        for _ in attempts(seconds, POLL_SECONDS):
+            if not (critical := self.critical_queues()):
+                result: Mapping[str, Any] = self.broker.evaluate(_ENTER_MAINTENANCE, JOIN_SECONDS)
+                return result
+        listed = ", ".join(critical[: queries.MAX_LISTED_QUEUES])
+        raise BrokerError(f"{self.node} is needed by {len(critical)} queues: {listed}")
 
     def leave_maintenance(self) -> Mapping[str, Any]:
         """Leave maintenance mode and rebalance the queue leaders."""

@@ -81,8 +81,7 @@ def run_form(_args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
 
 
 def run_settle(args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
-    settled, missing = local_member(config).settle(args.seconds)
-    if not settled:
+    if (missing := local_member(config).settle(args.seconds)) is not None:
         raise AgentError(f"RabbitMQ on {config.name} is not ready after {args.seconds:.0f} s: {missing}")
     return {"settled": True}
 

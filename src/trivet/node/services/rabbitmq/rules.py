@@ -16,13 +16,16 @@ SERVICE = "rabbitmq"
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    node_findings: list[Finding] = []
-    for node, facts in cluster.members():
-        node_findings += _check_node(cluster, node, facts.of(RabbitmqFacts))
+    brokers = {node: facts.of(RabbitmqFacts) for node, facts in cluster.members()}
+    serving = {node: broker for node, broker in brokers.items() if broker.error is None and broker.up}
+    node_findings = [finding for node, broker in brokers.items() for finding in _check_node(cluster, node, broker)]
     yield from node_findings
-    yield from _check_members(cluster)
-    yield from _check_leaders(cluster)
-    yield from _check_dead_letters(cluster)
+    yield from _check_members(cluster, serving)
+    yield from _check_leaders(cluster, serving)
+    # Informational: no message is lost, and no change needs to wait.
+    if count := max((broker.dead_letters for broker in brokers.values()), default=0):
+        reason = f"{format_count(count, 'message')} moved to the queue {NAME} after {DELIVERY_LIMIT} redeliveries"
+        yield Finding(SERVICE, None, State.HEALTHY, reason, "to requeue them, see docs/how-to/options.md")
     yield from server_findings(cluster, SERVICE, (SERVICE,), node_findings)
 
 
@@ -63,17 +66,17 @@ def _describe_queues(queues: Queues) -> str:
     return f"{format_count(queues.count, 'queue')} ({queues})"
 
 
-def _check_members(cluster: Cluster) -> Iterator[Finding]:
+def _check_members(cluster: Cluster, serving: dict[str, RabbitmqFacts]) -> Iterator[Finding]:
     """Check that every broker lists exactly the expected members and sees all of them running."""
     expected = {broker_name(node.name) for node in cluster.expectation.nodes}
-    views = {node: facts.of(RabbitmqFacts) for node, facts in cluster.members() if _is_serving(facts.of(RabbitmqFacts))}
-    for node, broker in views.items():
+    for node, broker in serving.items():
         if set(broker.members) != expected:
             reason = f"its cluster has {join_names(broker.members)}; it should have {join_names(frozenset(expected))}"
             command = cluster.on(node, "trivet-agent rabbitmq state")
             yield Finding(SERVICE, node, State.BROKEN, reason, command)
-    unseen = {node: expected - set(broker.running) for node, broker in views.items()}
-    if not any(unseen.values()):
+    unseen = {node: expected - set(broker.running) for node, broker in serving.items()}
+    reporters = [node for node, names in unseen.items() if names]
+    if not reporters:
         return
     absent = frozenset(
         node.name
@@ -83,35 +86,21 @@ def _check_members(cluster: Cluster) -> Iterator[Finding]:
     transitioning = frozenset(
         node for node, facts in cluster.members() if facts.of(RabbitmqFacts).unit in TRANSITIONAL_STATES
     )
-    reporters = [node for node, names in unseen.items() if names]
     reason = f"{join_names(absent)} is down according to {join_names(reporters)}"
     yield Finding(
         SERVICE, None, cluster.absence(SERVICE, absent, transitioning), reason, cluster.logs(min(absent), UNIT)
     )
 
 
-def _is_serving(broker: RabbitmqFacts) -> bool:
-    return broker.error is None and broker.up
-
-
-def _check_leaders(cluster: Cluster) -> Iterator[Finding]:
+def _check_leaders(cluster: Cluster, serving: dict[str, RabbitmqFacts]) -> Iterator[Finding]:
     """Report leaderless queues once, from the broker that sees the most."""
-    views = {node: facts.of(RabbitmqFacts) for node, facts in cluster.members() if _is_serving(facts.of(RabbitmqFacts))}
-    active = {node: broker for node, broker in views.items() if not broker.maintenance}
+    active = {node: broker for node, broker in serving.items() if not broker.maintenance}
     if not active:
         return
     node = max(active, key=lambda name: active[name].leaderless.count)
     if (queues := active[node].leaderless).count:
         reason = f"{_describe_queues(queues)} without a leader: publishing and consuming are blocked"
         yield Finding(SERVICE, None, State.BROKEN, reason, cluster.on(node, "trivet-agent rabbitmq state"))
-
-
-def _check_dead_letters(cluster: Cluster) -> Iterator[Finding]:
-    """Report dead letters. This is informational: no message is lost, and no change needs to wait."""
-    counts = {node: facts.of(RabbitmqFacts).dead_letters for node, facts in cluster.members()}
-    if count := max(counts.values(), default=0):
-        reason = f"{format_count(count, 'message')} moved to the queue {NAME} after {DELIVERY_LIMIT} redeliveries"
-        yield Finding(SERVICE, None, State.HEALTHY, reason, "to requeue them, see docs/how-to/options.md")
 
 
 RULES = Rules(findings)

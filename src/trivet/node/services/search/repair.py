@@ -26,8 +26,18 @@ def symptoms(view: View) -> Iterator[Symptom]:
     if search.error is not None or any(facts.drained("search") for facts in view.heard.values()):
         return
     if search.allocation != "all":
-        yield from _allocation_symptoms(view)
-    elif _has_stuck_shards(view):
+        # ``flags expire`` removes a limit that has an owner.
+        if search.allocation_flag is None or search.allocation_flag.expires is None:
+            yield Symptom(
+                service="search",
+                subject="allocation",
+                problem="limited",
+                reason=f"shard allocation is limited to {search.allocation} with no recorded owner",
+                looks=TRANSIENT_CHECKS,
+                remedy=RepairAction(ALLOW_ALLOCATION),
+                cluster_wide=True,
+            )
+    elif _has_stuck_shards(search, len(view.config.members)):
         yield Symptom(
             service="search",
             subject="shards",
@@ -39,27 +49,10 @@ def symptoms(view: View) -> Iterator[Symptom]:
         )
 
 
-def _allocation_symptoms(view: View) -> Iterator[Symptom]:
-    """Report an allocation limit without an owner. ``flags expire`` removes those that have one."""
-    flag = view.own.of(SearchFacts).allocation_flag
-    if flag is not None and flag.expires is not None:
-        return
-    yield Symptom(
-        service="search",
-        subject="allocation",
-        problem="limited",
-        reason=f"shard allocation is limited to {view.own.of(SearchFacts).allocation} with no recorded owner",
-        looks=TRANSIENT_CHECKS,
-        remedy=RepairAction(ALLOW_ALLOCATION),
-        cluster_wide=True,
-    )
-
-
-def _has_stuck_shards(view: View) -> bool:
+def _has_stuck_shards(search: SearchFacts, members: int) -> bool:
     """Return whether the cluster has stopped trying to assign shards (``index.allocation.max_retries``)."""
-    search = view.own.of(SearchFacts)
     moving = search.initializing_shards or search.relocating_shards or search.delayed_shards or search.pending_tasks
-    return bool(search.unassigned_shards and search.nodes == len(view.config.members) and not moving)
+    return bool(search.unassigned_shards and search.nodes == members and not moving)
 
 
 def _allow_allocation(_arguments: Sequence[str], _config: NodeConfig, data: Mapping[str, Any]) -> str:

@@ -72,34 +72,28 @@ def _severity(search: SearchFacts) -> tuple[int, int, int, int]:
 
 def _check_shards(cluster: Cluster, node: str, search: SearchFacts) -> Iterator[Finding]:
     command = _curl(cluster, node, "_cat/shards?v")
-    moving = search.initializing_shards + search.relocating_shards
-    if moving:
+    shards, replicas = (format_count(search.unassigned_shards, noun) for noun in ("shard", "replica"))
+    if moving := search.initializing_shards + search.relocating_shards:
         reason = f"is {search.status}: {format_count(moving, 'shard')} initializing or relocating"
         yield Finding(SERVICE, None, State.BUSY, reason, command)
     elif search.status == "green":
         return
     elif search.status == "yellow" and cluster.expectation.count == 1:
-        reason = (
-            f"is yellow: {format_count(search.unassigned_shards, 'replica')} cannot be assigned in a "
-            "single-node cluster"
-        )
+        reason = f"is yellow: {replicas} cannot be assigned in a single-node cluster"
         yield Finding(SERVICE, None, State.HEALTHY, reason)
     elif search.full_nodes:
         cause = f"the disk of {join_names(search.full_nodes)} is above the engine's watermark"
-        reason = f"is {search.status}: {format_count(search.unassigned_shards, 'shard')} unassigned because {cause}"
+        reason = f"is {search.status}: {shards} unassigned because {cause}"
         yield Finding(SERVICE, None, State.BROKEN, reason, cluster.on(search.full_nodes[0], "df -h /var/lib"))
     elif search.status == "yellow" and search.older_nodes and not search.pending_tasks:
         # Must not halt the upgrade, which is what resolves this. The node with the only copy is already upgraded.
-        unassigned = format_count(search.unassigned_shards, "replica")
-        reason = f"is yellow: {unassigned} unassigned until the upgrade of {join_names(search.older_nodes)}"
+        reason = f"is yellow: {replicas} unassigned until the upgrade of {join_names(search.older_nodes)}"
         yield Finding(SERVICE, None, State.HEALTHY, reason, command)
     elif search.status == "yellow" and _will_be_assigned(cluster, search):
-        reason = f"is yellow: {format_count(search.unassigned_shards, 'replica')} waiting to be assigned"
+        reason = f"is yellow: {replicas} waiting to be assigned"
         yield Finding(SERVICE, None, State.BUSY, reason, command)
     else:
-        reason = (
-            f"is {search.status or 'in an unknown state'}: {format_count(search.unassigned_shards, 'shard')} unassigned"
-        )
+        reason = f"is {search.status or 'in an unknown state'}: {shards} unassigned"
         explain = _curl(cluster, node, "_cluster/allocation/explain?pretty")
         yield Finding(SERVICE, None, State.BROKEN, reason, explain)
 

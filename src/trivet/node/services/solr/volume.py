@@ -15,6 +15,7 @@ from typing import Any, TypeVar
 
 from trivet.node.common.errors import AgentError
 from trivet.node.common.mounts import is_mounted
+from trivet.node.common.wait import wait_until
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.solr import cores
 from trivet.node.specs.files import MOUNT
@@ -135,15 +136,11 @@ def activate_restored_cores(config: NodeConfig) -> dict[str, str]:
     shutil.rmtree(volume.restored, ignore_errors=True)
     volume.copy.rename(volume.restored)
     deadline = time.monotonic() + RESTORE_SECONDS
-    while volume.restored.exists():
-        if time.monotonic() > deadline:
-            raise AgentError(
-                f"no node has loaded {volume.restored} yet; the next Solr start will; see journalctl -u {UNIT}"
-            )
-        time.sleep(1.0)
+    if not wait_until(lambda: not volume.restored.exists(), RESTORE_SECONDS, 1.0):
+        raise AgentError(
+            f"no node has loaded {volume.restored} yet; the next Solr start will; see journalctl -u {UNIT}"
+        )
     # Startup can take longer than HAProxy holds one request.
-    while not cores.has_started(URL, 0):
-        if time.monotonic() > deadline:
-            raise AgentError(f"the cores are restored, but Solr is not responding; see journalctl -u {UNIT}")
-        time.sleep(1.0)
+    if not wait_until(lambda: cores.has_started(URL, 0), deadline - time.monotonic(), 1.0):
+        raise AgentError(f"the cores are restored, but Solr is not responding; see journalctl -u {UNIT}")
     return {"kept": str(volume.before)}
