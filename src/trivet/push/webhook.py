@@ -11,6 +11,7 @@ import hashlib
 import hmac
 import json
 import re
+import subprocess
 import sys
 import threading
 from collections.abc import Callable, Mapping
@@ -99,6 +100,8 @@ class MirrorQueue:
                 self._mirror(project, event)
             except TrivetError as error:
                 print(f"{project.name}: {event.branch}: {error.message}", flush=True)
+            except subprocess.TimeoutExpired as error:
+                print(f"{project.name}: {event.branch}: Git timed out after {error.timeout:.0f} s", flush=True)
 
 
 def mirror_branch(project: Project, event: PushEvent, directory: Path = SECRETS_DIRECTORY) -> None:

@@ -203,3 +203,19 @@ def test_mirrors_branches_in_parallel_and_each_in_order() -> None:
     until(lambda: done == ["other 1"])
     go.set()
     until(lambda: done == ["other 1", "slow 1", "slow 4"])
+
+
+def test_mirrors_a_branch_again_after_git_timed_out() -> None:
+    project, timed_out, mirrored = Project("shop", {}, ()), threading.Event(), threading.Event()
+
+    def mirror(_project: Project, _event: PushEvent) -> None:
+        if not timed_out.is_set():
+            timed_out.set()
+            raise subprocess.TimeoutExpired("git", 120)
+        mirrored.set()
+
+    follower = MirrorQueue(mirror)
+    follower.submit(project, PushEvent("main", "1"))
+    assert timed_out.wait(10)
+    follower.submit(project, PushEvent("main", "2"))
+    assert mirrored.wait(10)
