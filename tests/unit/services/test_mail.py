@@ -13,7 +13,7 @@ import pytest
 from trivet.node.common.errors import AgentError
 from trivet.node.health.facts import HostFacts
 from trivet.node.services.host import mail, mail_queue
-from trivet.node.services.host.mail_problems import mail_problems
+from trivet.node.services.host.mail_queue import mail_problems
 
 LOG = """connect to relay.test[127.0.0.9]:2600: Connection refused
 D4500D810A: to=<a@example.com>, relay=none, delay=0.2, delays=0.1/0.1/0/0, dsn=4.4.1, status=deferred (connect to relay.test[127.0.0.9]:2600: Connection refused)

@@ -28,13 +28,12 @@ def parts(module: str, kind: type[_Part], template: str = MODULE_TEMPLATE) -> di
         template: The module path template, for parts that belong to the controller.
     """
     loaded = {}
-    for package in packages_with(module, template):
-        part = getattr(importlib.import_module(template.format(folder=package, module=module)), module.upper())
+    for package in PACKAGES:
+        name = template.format(folder=package, module=module)
+        if not importlib.util.find_spec(name):
+            continue
+        part = getattr(importlib.import_module(name), module.upper())
         if not isinstance(part, kind):
             raise TypeError(f"{module.upper()} of {package} is not a {kind.__name__}")
         loaded[package] = part
     return loaded
-
-
-def packages_with(module: str, template: str = MODULE_TEMPLATE) -> list[str]:
-    return [package for package in PACKAGES if importlib.util.find_spec(template.format(folder=package, module=module))]

@@ -43,14 +43,11 @@ def collect(_config: NodeConfig, deadline: Deadline) -> DatabaseFacts:
         values = parse_values(run_sql(_QUERY, deadline))
     except NoAnswer as error:
         return build_facts({}, saved, unit, transfer, error=str(error), down=isinstance(error, NotRunning))
-    return build_facts(values, saved, unit, transfer, _list_clients(deadline))
-
-
-def _list_clients(deadline: Deadline) -> tuple[Client, ...]:
-    """List the clients. Failures are ignored: a server that has just reported its status is not hung."""
+    clients: Sequence[Client] = ()
+    # A server that has just reported its status is not hung.
     with contextlib.suppress(NoAnswer):
-        return parse_clients(run_sql(CLIENTS_QUERY, deadline).splitlines())
-    return ()
+        clients = parse_clients(run_sql(CLIENTS_QUERY, deadline).splitlines())
+    return build_facts(values, saved, unit, transfer, clients)
 
 
 def parse_values(text: str) -> dict[str, str]:
@@ -111,7 +108,6 @@ def _get_int(values: Mapping[str, str], name: str, default: int) -> int:
 
 
 def read_grastate(path: Path) -> dict[str, str]:
-    """Parse ``grastate.dat``; return an empty dict if it cannot be read."""
     try:
         text = path.read_text(encoding="utf-8", errors="replace")
     except OSError:

@@ -103,7 +103,6 @@ def run_clients(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
 
 
 def run_close(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Close each connection up to the given ID as soon as it is idle outside a transaction."""
     node = NodeConfig.from_mapping(config)
     try:
         return client_loops.close(
@@ -114,7 +113,6 @@ def run_close(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
 
 
 def run_report(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Return this member's election report, retrying if systemd does not respond."""
     node = NodeConfig.from_mapping(config)
     for _ in range(REPORT_ATTEMPTS):
         try:
@@ -328,7 +326,6 @@ def is_server_running() -> bool:
 
 
 def list_databases(directory: Path) -> tuple[str, ...]:
-    """List the non-system databases in a data directory."""
     try:
         names = {entry.name for entry in os.scandir(directory) if entry.is_dir()}
     except FileNotFoundError:

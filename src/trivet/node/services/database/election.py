@@ -47,7 +47,6 @@ class MemberReport:
     standalone: bool = False
     """The server responds but was started without Galera."""
     transfer: str | None = None
-    """The running state transfer, if any."""
     uuid: str = ""
     """The UUID of the data's cluster history; empty if unknown."""
     seqno: int = -1
@@ -110,8 +109,6 @@ class Outcome(enum.StrEnum):
 
 @dataclass(frozen=True)
 class Election:
-    """The result of an election, with its evidence."""
-
     outcome: Outcome
     reason: str
     winner: str | None = None
@@ -123,7 +120,6 @@ class Election:
     """The command for the operator, if a manual decision is needed."""
 
     def acts(self, node: str) -> bool:
-        """Return whether the node was elected to bootstrap."""
         return self.outcome is Outcome.ELECTED and self.winner == node
 
 
@@ -165,7 +161,6 @@ def _incomplete_reason(members: Sequence[Member], received: Mapping[str, MemberR
 
 
 def _unsettled_reason(received: Mapping[str, MemberReport]) -> str | None:
-    """Return why the positions are not final yet, or None."""
     for name, report in received.items():
         if report.transfer is not None:
             return f"a state transfer is running on {name} ({report.transfer})"
@@ -179,7 +174,6 @@ def _unsettled_reason(received: Mapping[str, MemberReport]) -> str | None:
 
 
 def _inconsistency_reason(received: Mapping[str, MemberReport]) -> str | None:
-    """Return why the final positions are inconsistent, or None."""
     if unreadable := sorted(name for name, report in received.items() if report.position is None or report.unreadable):
         details = "; ".join(f"{name}: {received[name].unreadable}" for name in unreadable)
         return f"cannot read the position of every member ({details})"
@@ -200,7 +194,6 @@ def _most_advanced(members: Iterable[Member], received: Mapping[str, MemberRepor
 
 
 def _manual_command(members: Sequence[Member], received: Mapping[str, MemberReport]) -> str | None:
-    """Return the command with which an operator can bootstrap the most advanced known member."""
     readable = {name: report for name, report in received.items() if report.position is not None}
     if not readable:
         return None
@@ -231,7 +224,6 @@ def start_mode(members: Sequence[Member], reports: Mapping[str, MemberReport]) -
 
 
 def format_evidence(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> str:
-    """Format the members' reports as a table."""
     rows: list[tuple[str, ...]] = [
         ("node", "unit", "component", "uuid", "seqno", "position", "left last", "view saved", "problem")
     ]

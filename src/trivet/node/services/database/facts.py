@@ -19,8 +19,6 @@ with error 4165 (MDEV-28750). Magento saves prices with such a statement, an UPD
 
 @dataclass(frozen=True, kw_only=True)
 class Client:
-    """A client connection, with its transaction and locks."""
-
     number: int
     user: str = ""
     host: str = ""
@@ -62,8 +60,6 @@ class Client:
 
 @dataclass(frozen=True, kw_only=True)
 class DatabaseFacts(ServiceFacts):
-    """The Galera status of the node's MariaDB."""
-
     NAME = "database"
 
     unit: str = "unknown"

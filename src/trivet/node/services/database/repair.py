@@ -43,13 +43,11 @@ BOOTSTRAP = "bootstrap"
 
 
 def serves_database(facts: NodeFacts) -> bool:
-    """Return whether the member is in the primary component and ready for queries."""
     database = facts.of(DatabaseFacts)
     return database.error is None and database.cluster_status == "Primary" and database.ready
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """Yield the problems of the local MariaDB or of the whole cluster."""
     database = view.own.of(DatabaseFacts)
     if database.transfer is not None:
         return
@@ -128,12 +126,10 @@ def _outage_symptoms(view: View) -> Iterator[Symptom]:
 
 
 def _is_disabled(facts: NodeFacts) -> bool:
-    """Return whether the member's database is drained or disabled."""
     return facts.drained("database") is not None or "mariadb" in facts.host.disabled_units
 
 
 def _with_local_action(view: View, election: Election, outage: Symptom) -> Symptom:
-    """Add the repair action that this node must take, if any, to the outage symptom."""
     own_report = view.reports.get(view.config.name)
     if own_report is None or election.outcome is Outcome.REFUSED:
         return replace(outage, reason=f"{outage.reason}\n{election.evidence}")

@@ -49,7 +49,6 @@ def _check_node(cluster: Cluster, node: str, facts: NodeFacts) -> Finding | None
 
 
 def _informational_findings(cluster: Cluster) -> Iterator[Finding]:
-    """Yield informational findings, which do not make a member unhealthy."""
     names = {item.address: item.name for item in cluster.expectation.machines}
     for node, facts in cluster.members():
         database = facts.of(DatabaseFacts)
@@ -68,7 +67,6 @@ def _informational_findings(cluster: Cluster) -> Iterator[Finding]:
 
 
 def _check_membership(database: DatabaseFacts, backup: BackupFacts) -> tuple[State, str] | None:
-    """Return the state and reason to report for a responding Galera member, or None."""
     if database.cluster_status != "Primary":
         return State.BROKEN, f"is not in a primary component ({database.cluster_status}, {database.state})"
     if backup.made_by and database.state.startswith("Donor"):

@@ -28,7 +28,6 @@ def challenge_name(record: str, token: str, zone: str) -> str:
 
 
 def store(name: str, token: str) -> None:
-    """Store a challenge for the watchers to pick up."""
     CHALLENGES_DIRECTORY.default.mkdir(mode=0o700, exist_ok=True)
     replace_file(CHALLENGES_DIRECTORY.default / token, name, sync=False)
 

@@ -39,7 +39,6 @@ class DnsFacts(ServiceFacts):
 
     @property
     def dead_summary(self) -> str:
-        """A description of the dead addresses; empty if there are none."""
         if set(self.dead) & set(self.answers):
             return "no address is responding, so all of them stay in DNS"
         return f"removed from DNS because they are not responding: {', '.join(self.dead)}" if self.dead else ""

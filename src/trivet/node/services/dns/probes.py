@@ -61,7 +61,6 @@ def is_listening(address: str, deadline: Deadline) -> bool:
 
 
 def is_proxy_serving(deadline: Deadline) -> bool:
-    """Return whether the local HAProxy is listening and responds on its admin socket."""
     try:
         return is_listening("127.0.0.1", deadline) and bool(
             unix_request(HAPROXY_SOCKET.default, "show version\n", deadline)

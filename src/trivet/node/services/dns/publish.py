@@ -51,7 +51,6 @@ class PublishSchedule:
         return bool(answers) and (answers != self.tried or now >= self.again)
 
     def record_attempt(self, answers: tuple[str, ...], failure: str, now: float) -> None:
-        """Record an attempt and schedule the next one."""
         self.tried, self.failure = answers, failure
         if failure:
             self.again = now + self.retry_seconds

@@ -55,7 +55,6 @@ class Settings:
 
     @property
     def edge_addresses(self) -> tuple[str, ...]:
-        """The edge addresses, without duplicates."""
         return tuple(dict.fromkeys(address for addresses in self.edges.values() for address in addresses))
 
     def split_addresses(self, answers: Sequence[str]) -> tuple[list[str], dict[str, list[str]]]:

@@ -47,7 +47,6 @@ class Watcher:
         self._tokens: tuple[str, ...] = ()
 
     def serve(self) -> None:
-        """Run until the process is terminated."""
         watcher, settings = self, self._settings
 
         class Server(socketserver.ThreadingTCPServer):

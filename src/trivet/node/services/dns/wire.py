@@ -26,7 +26,6 @@ _HEADER = struct.Struct("!2sHHHHH")
 
 
 def sign_report(report: DnsFacts, nonce: bytes, secret: str) -> bytes:
-    """Serialize and sign a report."""
     body = json.dumps(asdict(report)).encode()
     return _signature(nonce, body, secret) + b" " + body
 

@@ -66,7 +66,6 @@ def client_facts(results: Mapping[str, FilesFacts | NoAnswer]) -> FilesFacts:
 
 
 def merge_results(facts: FilesFacts, results: Mapping[str, FilesFacts | NoAnswer]) -> FilesFacts:
-    """Merge the result or error of each query into the facts."""
     peers, mount = results["files: peers"], client_facts(results)
     heal = results.get("files: heal", FilesFacts())
     if isinstance(peers, NoAnswer):
@@ -147,7 +146,6 @@ def _count(text: str | None) -> int | None:
 
 
 def brick_pids(volume: str) -> Iterator[Path]:
-    """Return the pid files of a volume's local bricks."""
     return RUN_DIRECTORY.glob(f"vols/{volume}/*.pid")
 
 
@@ -218,7 +216,6 @@ def write_mark(path: Path, now: float) -> tuple[float | None, float | None]:
 
 
 def read_mark(path: Path) -> float | None:
-    """Return the latest timestamp in a mark file, or None."""
     return next(iter(_read_marks(path)), None)
 
 

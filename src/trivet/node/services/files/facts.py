@@ -29,8 +29,6 @@ class BrickHeal:
 
 @dataclass(frozen=True, kw_only=True)
 class FilesFacts(ServiceFacts):
-    """GlusterFS on this node: pool, volume, own brick, self-heal, mount."""
-
     NAME = "files"
 
     glusterd: str = "unknown"

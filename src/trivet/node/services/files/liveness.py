@@ -22,7 +22,6 @@ _INDEX_BASE = "xattrop-"
 
 
 def liveness_checks(config: NodeConfig, _deadline: Deadline) -> Mapping[str, LivenessCheck]:
-    """Return the checks for the processes, the mount, the brick connections and pending heals."""
     return {
         "GlusterFS liveness check": lambda: missing_components(config),
         "brick liveness check": lambda: brick_problems(config),
@@ -30,7 +29,6 @@ def liveness_checks(config: NodeConfig, _deadline: Deadline) -> Mapping[str, Liv
 
 
 def missing_components(config: NodeConfig) -> tuple[str, ...]:
-    """List the GlusterFS processes that are not running, and the mount if it is missing."""
     mount = config.terms[MOUNT]
     present = {
         "glusterd": is_process_alive((GLUSTERD_PID,), b"glusterd"),
@@ -42,7 +40,6 @@ def missing_components(config: NodeConfig) -> tuple[str, ...]:
 
 
 def brick_problems(config: NodeConfig) -> tuple[str, ...]:
-    """List the bricks that the mount is disconnected from, plus ``heal`` if the local brick has pending heals."""
     disconnected = disconnected_bricks(config.terms[MOUNT], config.terms[VOLUME])
     return (*disconnected, *(("heal",) if has_pending_heals(config.terms[BRICK] / HEAL_INDEX) else ()))
 

@@ -18,7 +18,12 @@ def findings(cluster: Cluster) -> Iterator[Finding]:
     machines = {node: facts.of(FilesFacts) for node, facts in cluster.machines()}
     for node, files in machines.items():
         if node not in members:
-            yield from _check_client(cluster, node, files)
+            # A web node only mounts the volume.
+            if files.error is None:
+                yield from _check_mount(cluster, node, files)
+            else:
+                command = cluster.logs(node, "trivet-shared")
+                yield Finding(SERVICE, node, State.UNKNOWN, f"no response: {files.error}", command)
         elif unreachable := cluster.unresponsive_finding(SERVICE, node, files, "glusterd", files.glusterd):
             yield unreachable
         else:
@@ -28,15 +33,6 @@ def findings(cluster: Cluster) -> Iterator[Finding]:
     if members and cluster.expectation.count != 1:
         yield from _check_healing(cluster, members)
     yield from _check_write_marks(cluster, members, machines)
-
-
-def _check_client(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Finding]:
-    """Check a web node, which only mounts the volume."""
-    if files.error is not None:
-        command = cluster.logs(node, "trivet-shared")
-        yield Finding(SERVICE, node, State.UNKNOWN, f"no response: {files.error}", command)
-    else:
-        yield from _check_mount(cluster, node, files)
 
 
 def _check_pool(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Finding]:

@@ -13,8 +13,6 @@ DAY_SECONDS = 86400
 
 
 class ExpiryWarning(NamedTuple):
-    """A certificate that has expired or expires soon."""
-
     over: bool
     reason: str
     command: str

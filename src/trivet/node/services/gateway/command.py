@@ -152,7 +152,6 @@ def run_clear(args: argparse.Namespace, config: Config) -> Record:
 
 
 def run_end(args: argparse.Namespace, config: Config) -> Record:
-    """Call :func:`end_forward` for ``args.address`` (or ``all``), and return the results by address."""
     if args.address != "all":
         address_number(config, args.address)
     addresses = [address for address in read_state()["forwards"] if args.address in (address, "all")]
@@ -160,7 +159,6 @@ def run_end(args: argparse.Namespace, config: Config) -> Record:
 
 
 def run_connections(args: argparse.Namespace, config: Config) -> Record:
-    """Count the local connections to ``args.address``. With ``--wait``, wait until there are none."""
     address_number(config, args.address)
     started = time.monotonic()
     count = remaining_connections(args.address, SERVICE_PORTS, args.wait)
@@ -168,7 +166,6 @@ def run_connections(args: argparse.Namespace, config: Config) -> Record:
 
 
 def run_balancer(args: argparse.Namespace, config: Config) -> Record:
-    """Return the balancer statistics and open ``connections``. With ``--wait``, wait until there are none."""
     node = NodeConfig.from_mapping(config)
     if node.terms[MODE] != BALANCER:
         raise GatewayError(f"{node.label} has no balancer")
@@ -252,7 +249,6 @@ def check_kernel() -> None:
 
 
 def check_listens(node_address: str) -> None:
-    """Raise ``GatewayError`` unless the next holder's HAProxy accepts connections."""
     try:
         socket.create_connection((node_address, SERVICE_PORTS[0]), timeout=3).close()
     except OSError as error:
@@ -387,7 +383,6 @@ def locked_state() -> Iterator[dict[str, dict[str, Record]]]:
 
 
 def read_state() -> dict[str, dict[str, Record]]:
-    """Read ``handover.json``. A missing file means that there are no forwards or releases."""
     try:
         state: dict[str, dict[str, Record]] = json.loads((DIRECTORY / "handover.json").read_text(encoding="utf-8"))
     except FileNotFoundError:
@@ -396,7 +391,6 @@ def read_state() -> dict[str, dict[str, Record]]:
 
 
 def write_state(state: Mapping[str, Any]) -> None:
-    """Replace ``handover.json`` atomically, or remove it if the state is empty."""
     path = DIRECTORY / "handover.json"
     if not any(state.values()):
         path.unlink(missing_ok=True)
@@ -414,7 +408,6 @@ def write_release(number: int, released: bool) -> None:
 
 
 def allow(address: str, number: int) -> None:
-    """Lift the release of an address, if there is one."""
     with locked_state() as state:
         state["releases"].pop(address, None)
         write_release(number, False)

@@ -13,8 +13,6 @@ KEEPALIVED_TIMEOUT_SECONDS = 10.0
 
 @dataclass(frozen=True, kw_only=True)
 class GatewayFacts(ServiceFacts):
-    """The gateway addresses that this node holds, and the state of keepalived and HAProxy."""
-
     NAME = "gateway"
 
     held: tuple[str, ...] = ()

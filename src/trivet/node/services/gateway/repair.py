@@ -64,7 +64,6 @@ def _liveness_checks(config: NodeConfig, _deadline: Deadline) -> Mapping[str, Li
 
 
 def check_heartbeat(name: str, path: Path, seconds: float) -> tuple[str, ...]:
-    """Return ``name`` if the file exists and was not modified for ``seconds``."""
     age_seconds = file_age(path)
     return (name,) if age_seconds is not None and age_seconds > seconds else ()
 

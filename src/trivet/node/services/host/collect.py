@@ -195,7 +195,6 @@ def parse_drain(content: Any) -> Drain:
 
 
 def parse_active_flag(content: Any, now: float) -> Flag | None:
-    """Parse a flag, and return None if it has expired."""
     flag = parse_flag(content)
     return None if flag.expires is None or flag.expires <= now else flag
 

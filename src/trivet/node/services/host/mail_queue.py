@@ -7,13 +7,18 @@ import contextlib
 import json
 import os
 import re
+from collections.abc import Iterator
 from pathlib import Path
+from typing import NamedTuple
 
+from trivet.node.health.cluster import format_utc
 from trivet.node.health.external import Deadline, NoAnswer, run
+from trivet.node.health.facts import HostFacts
 
 DEFERRED = Path("/var/spool/postfix/deferred")
 """The queue of temporarily failed messages: one file each, in single-letter directories."""
 BOUNCE_HOURS = 24
+DELAY_SECONDS = 3600
 QUERY_SECONDS = 1.0
 _LOST = r"status=(?:bounced|expired)"
 _NOTICE = r"sender non-delivery notification: "
@@ -48,3 +53,30 @@ def lost_messages(log: str) -> set[str]:
 
 def _short_deadline(deadline: Deadline) -> Deadline:
     return Deadline(min(QUERY_SECONDS, deadline.left() / 2))
+
+
+class MailProblem(NamedTuple):
+    """A note in the health report.
+
+    Attributes:
+        command: The diagnostic command to run on the node.
+        alerts: Whether it also raises an alert.
+    """
+
+    kind: str
+    reason: str
+    command: str
+    alerts: bool
+
+
+def mail_problems(host: HostFacts) -> Iterator[MailProblem]:
+    if host.mail_bounced:
+        reason = f"messages that bounced in the last {BOUNCE_HOURS} hours: {host.mail_bounced}"
+        yield MailProblem("bounced", reason, "journalctl -t postfix/smtp -t postfix/qmgr -n 50 --no-pager", alerts=True)
+    if host.mail_waiting:
+        reason = f"messages queued for the mail relay: {host.mail_waiting}"
+        since = host.mail_waiting_since
+        if since is not None and host.clock - since > DELAY_SECONDS:
+            yield MailProblem("delayed", f"{reason}, the oldest since {format_utc(since)}", "postqueue -p", alerts=True)
+        else:
+            yield MailProblem("delayed", reason, "postqueue -p", alerts=False)

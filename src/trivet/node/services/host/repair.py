@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from trivet.node.common.repair import Repair
 from trivet.node.common.symptom import TRANSIENT_CHECKS, Symptom, View
-from trivet.node.services.host.mail_problems import mail_problems
+from trivet.node.services.host.mail_queue import mail_problems
 
 
 def symptoms(view: View) -> Iterator[Symptom]:

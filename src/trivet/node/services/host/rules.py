@@ -8,10 +8,10 @@ from collections.abc import Iterator
 from itertools import combinations
 
 from trivet.node.health.cluster import Cluster, Rules, format_utc, join_names
-from trivet.node.health.facts import RESTART, HostFacts, IdentityFacts, NodeFacts, Pending
+from trivet.node.health.facts import RESTART, HostFacts, NodeFacts, Pending
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.gateway.facts import GatewayFacts
-from trivet.node.services.host.mail_problems import mail_problems
+from trivet.node.services.host.mail_queue import mail_problems
 from trivet.node.specs.backup import NO_BACKUPS, NO_BACKUPS_HINT
 from trivet.node.specs.host import KEY_WARNING_DAYS, NODE_FILE
 from trivet.node.specs.registry import service_of_unit
@@ -30,10 +30,7 @@ def findings(cluster: Cluster) -> Iterator[Finding]:
             command = f"trivet converge {cluster.expectation.argument}"
         yield Finding(SERVICE, node, State.BROKEN, f"{node} is unreachable: {unreachable.reason}", command)
     for node, facts in cluster.machines():
-        if facts.node != node:
-            reason = f"{cluster.expectation.address_of(node)} identifies itself as {facts.node}"
-            yield Finding(SERVICE, node, State.BROKEN, reason, cluster.on(node, f"cat {NODE_FILE.default}"))
-        yield from _check_identity(cluster, node, facts.identity)
+        yield from _check_identity(cluster, node, facts)
         if facts.host.error is not None:
             reason = f"not responding: {facts.host.error}"
             yield Finding(SERVICE, node, State.UNKNOWN, reason, cluster.on(node, "trivet-agent collect"))
@@ -41,26 +38,25 @@ def findings(cluster: Cluster) -> Iterator[Finding]:
             yield from _check_resources(cluster, node, facts.host)
             yield from _check_maintenance(cluster, node, facts.host)
             yield from _check_units(cluster, node, facts.host)
-        yield from _check_firewall(cluster, node, facts.of(GatewayFacts))
+        gateway = facts.of(GatewayFacts)
+        if gateway.error is None and gateway.firewall is False:
+            reason = "the firewall is not loaded: nftables has no table inet trivet, and every port is open"
+            yield Finding(SERVICE, node, State.BROKEN, reason, cluster.on(node, "systemctl reload-or-restart nftables"))
     yield from _check_hostnames(cluster)
     yield from _check_clocks(cluster)
     yield from _check_signing_keys(cluster)
 
 
-def _check_identity(cluster: Cluster, node: str, identity: IdentityFacts) -> Iterator[Finding]:
-    command = cluster.on(node, f"cat {NODE_FILE.default}")
+def _check_identity(cluster: Cluster, node: str, facts: NodeFacts) -> Iterator[Finding]:
+    identity, command = facts.identity, cluster.on(node, f"cat {NODE_FILE.default}")
+    if facts.node != node:
+        reason = f"{cluster.expectation.address_of(node)} identifies itself as {facts.node}"
+        yield Finding(SERVICE, node, State.BROKEN, reason, command)
     if identity.error is not None or not identity.environment:
         reason = f"cannot read the node's identity: {identity.error or 'no environment is recorded'}"
         yield Finding(SERVICE, node, State.UNKNOWN, reason, command)
     elif identity.environment != cluster.expectation.environment:
         reason = f"the node was set up for {identity.environment}, not for {cluster.expectation.environment}"
-        yield Finding(SERVICE, node, State.BROKEN, reason, command)
-
-
-def _check_firewall(cluster: Cluster, node: str, gateway: GatewayFacts) -> Iterator[Finding]:
-    if gateway.error is None and gateway.firewall is False:
-        reason = "the firewall is not loaded: nftables has no table inet trivet, and every port is open"
-        command = cluster.on(node, "systemctl reload-or-restart nftables")
         yield Finding(SERVICE, node, State.BROKEN, reason, command)
 
 

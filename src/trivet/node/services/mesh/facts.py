@@ -10,8 +10,6 @@ from trivet.node.health.facts import ServiceFacts
 
 @dataclass(frozen=True, kw_only=True)
 class MeshFacts(ServiceFacts):
-    """The state of WireGuard on one machine."""
-
     NAME = "mesh"
 
     unit: str = "unknown"

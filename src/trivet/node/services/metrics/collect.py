@@ -18,7 +18,6 @@ STALE_SECONDS = 120
 
 
 def last_round() -> MetricsFacts:
-    """Read the recorder's state file. If it is missing or invalid, the facts contain an error."""
     try:
         facts: MetricsFacts = decode(MetricsFacts, json.loads(STATE_FILE.default.read_text(encoding="utf-8")))
     except (OSError, ValueError, TypeError):

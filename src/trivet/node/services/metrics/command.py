@@ -88,7 +88,6 @@ def run_query(args: argparse.Namespace, config: Config) -> dict[str, Any]:
 
 
 def run_details(args: argparse.Namespace, _config: Config) -> dict[str, Any]:
-    """Return the details of a period, and when the active release was deployed."""
     Settings.load()
     now, link = time.time(), INSTANCES.default / "current"
     since = now - args.seconds

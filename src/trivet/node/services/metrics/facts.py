@@ -24,7 +24,6 @@ class MetricsFacts(ServiceFacts):
     matches: tuple[Match, ...] = ()
 
     def firing(self, environment: str) -> Iterator[tuple[Match, str]]:
-        """Return the firing rules, each with the command to run next."""
         commands = {rule.name: rule.command.format(environment=environment) for rule in ALERT_RULES}
         return ((item, commands[item.rule]) for item in self.matches if item.fires and item.rule in commands)
 

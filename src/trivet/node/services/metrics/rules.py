@@ -14,7 +14,6 @@ SERVICE = "metrics"
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Report machines that are not recording, and each firing alert rule once."""
     firing = {}
     for node, facts in cluster.machines():
         metrics, state = facts.of(MetricsFacts), facts.host.units.get(RECORDER_UNIT)

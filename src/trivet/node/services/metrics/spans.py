@@ -64,7 +64,6 @@ class Exporter:
         self.error: str | None = None
 
     def offer(self, ended: FinishedRequests) -> None:
-        """Queue requests for export without blocking."""
         with suppress(queue.Full):
             self._waiting.put_nowait(ended)
 

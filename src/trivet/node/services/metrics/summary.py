@@ -18,7 +18,6 @@ MAX_ROUTE_SECONDS = 7 * 86400
 
 
 def summarize(store: Store, now: float, seconds: int, route: str = "") -> dict[str, Any]:
-    """Return the charts and routes of the last ``seconds``, for all requests or for one route."""
     route_seconds = min(seconds, MAX_ROUTE_SECONDS)
     selector = f"{{route={quoted(route)}}}" if route else ""
     chart_seconds = route_seconds if route else seconds

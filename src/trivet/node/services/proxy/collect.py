@@ -98,7 +98,6 @@ def effective_status(status: str, weight: str) -> str:
 
 
 def parse_writer(response: str, servers: tuple[ProxyServer, ...]) -> str | None:
-    """Return the server in the writer's stick table, or None if the table is empty."""
     return sticky_server(response, {item.server_id: item.server for item in servers if item.backend == WRITER_BACKEND})
 
 

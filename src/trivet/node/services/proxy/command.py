@@ -239,19 +239,16 @@ def _apply_drain(runtime: Runtime, server: str) -> None:
 
 
 def unused_reason(servers: Sequence[Server], backends: Sequence[str]) -> str:
-    """Describe the backends in which the server is not up. Return an empty string if it is up in all."""
     states = {item.backend: item.state for item in servers}
     return ", ".join(f"{name} {states.get(name, 'missing')}" for name in backends if states.get(name) != "UP")
 
 
 def not_idle_reason(servers: Sequence[Server], backends: Sequence[str]) -> str:
-    """Describe why a server is not idle: it is up in any backend, or has sessions in one of ``backends``."""
     used = [f"{item.backend} UP" for item in servers if item.state == "UP"]
     return ", ".join(filter(None, [*used, _describe_sessions(servers, backends)]))
 
 
 def _describe_sessions(servers: Sequence[Server], backends: Sequence[str]) -> str:
-    """Describe the sessions in these backends. Return an empty string if there are none."""
     return ", ".join(
         f"{item.backend}: {item.sessions} sessions" for item in servers if item.sessions and item.backend in backends
     )

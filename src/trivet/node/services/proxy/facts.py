@@ -45,8 +45,6 @@ class Certificate:
 
 @dataclass(frozen=True, kw_only=True)
 class ProxiesFacts(ServiceFacts):
-    """The servers of this node's HAProxy, and its sticky writer."""
-
     NAME = "proxies"
 
     servers: tuple[ProxyServer, ...] = ()
@@ -67,7 +65,6 @@ class ProxiesFacts(ServiceFacts):
         return tuple(server for server in self.servers if server.backend == name)
 
     def usable_servers(self, backend: str) -> list[ProxyServer]:
-        """Return the usable servers of one backend, except its hold server."""
         return [item for item in self.backend(backend) if item.usable and item.server != HOLD_SERVER]
 
 

@@ -47,7 +47,11 @@ def server_findings(
                 if problem is not None and not (problem in _EXPLAINED and node in unhealthy_nodes):
                     problems.setdefault(problem, []).append(proxy)
             for problem, seen_by in problems.items():
-                yield _finding(cluster, service, backend, node, problem, seen_by)
+                state, description = _PROBLEMS[problem]
+                by_drain = problem in ("drained", "maintenance") and cluster.drain(service, node) is not None
+                reason = f"HAProxy on {join_names(seen_by)} {description} in {backend}"
+                command = cluster.on(seen_by[0], "trivet-agent proxy states")
+                yield Finding(service, node, State.BUSY if by_drain else state, reason, command, by_drain=by_drain)
 
 
 def _problem(status: str | None) -> str | None:
@@ -62,14 +66,6 @@ def _problem(status: str | None) -> str | None:
     if status.startswith(("DOWN", "NOLB")):
         return "down"
     return None
-
-
-def _finding(cluster: Cluster, service: str, backend: str, node: str, problem: str, seen_by: list[str]) -> Finding:
-    state, description = _PROBLEMS[problem]
-    by_drain = problem in ("drained", "maintenance") and cluster.drain(service, node) is not None
-    reason = f"HAProxy on {join_names(seen_by)} {description} in {backend}"
-    command = cluster.on(seen_by[0], "trivet-agent proxy states")
-    return Finding(service, node, State.BUSY if by_drain else state, reason, command, by_drain=by_drain)
 
 
 def hold_findings(cluster: Cluster, service: str, backends: tuple[str, ...]) -> Iterator[Finding]:

@@ -91,7 +91,6 @@ class Runtime:
         self.path = path
 
     def ask(self, command: str) -> str:
-        """Send a command, and return its output."""
         response = bytearray()
         try:
             with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
@@ -141,7 +140,6 @@ def list_old_workers(master: Path = gateway.HAPROXY_MASTER_SOCKET.default) -> li
 
 
 def raise_if_rejected(command: str, response: str) -> None:
-    """Raise ``AgentError`` if a command that should print nothing has output."""
     if response.strip():
         raise AgentError(f"HAProxy rejected `{command}`: {response.strip().splitlines()[0]}")
 
@@ -174,12 +172,10 @@ def parse_stat(response: str) -> list[Server]:
 
 
 def real_servers(servers: Iterable[Server], backend: str) -> list[Server]:
-    """Return a backend's servers, except its hold server."""
     return [item for item in servers if item.backend == backend and item.name != HOLD_SERVER]
 
 
 def parse_entry(response: str, servers: Sequence[Server]) -> str | None:
-    """Return the name of the server in the output of ``show table``, or None if the table is empty."""
     return sticky_server(response, {item.number: item.name for item in servers})
 
 

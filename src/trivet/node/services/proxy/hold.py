@@ -113,8 +113,6 @@ def elect(servers: Sequence[Server], peer_writers: Sequence[str | None], waited:
 
 
 class HoldPort:
-    """The hold port of one backend, and its connections."""
-
     def __init__(self, backend: str, port: int, runtime: AsyncRuntime, ask_peers: QueryPeerWriters) -> None:
         self.backend = backend
         self.port = port
@@ -133,7 +131,6 @@ class HoldPort:
 
     @property
     def counts(self) -> dict[str, object]:
-        """The number of waiting connections, and of spliced connections by server."""
         return {
             "waiting": len(self._connections) - len(self._spliced),
             "spliced": dict(Counter(self._spliced.values())),
@@ -160,7 +157,6 @@ class HoldPort:
             self._pending_poll.cancel()
 
     async def _handle(self, client: socket.socket) -> None:
-        """Hold a connection, then splice it. Always close it at the end."""
         with client, contextlib.suppress(OSError, TimeoutError, asyncio.CancelledError):
             client.setblocking(False)
             client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -240,7 +236,6 @@ class HoldPort:
                 client.send(TRY_AGAIN)
 
     async def _connect(self) -> tuple[str, socket.socket]:
-        """Wait for a usable server, and return its name and a connection to it."""
         loop = asyncio.get_running_loop()
         while True:
             chosen = random.choice(await self._wait_for_servers())

@@ -103,12 +103,10 @@ class Broker:
 
 
 def binary(text: str) -> str:
-    """Encode any text as an Erlang binary literal."""
     return f"<<{','.join(str(byte) for byte in text.encode())}>>"
 
 
 def atom(text: str) -> str:
-    """Quote text as an Erlang atom. Raise ValueError if it contains a quote or a backslash."""
     if "'" in text or "\\" in text:
         raise ValueError(f"{text!r} is not a valid Erlang node name")
     return f"'{text}'"

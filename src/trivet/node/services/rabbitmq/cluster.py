@@ -58,7 +58,6 @@ class Report:
 
 
 def broker_name(node: str) -> str:
-    """Return the Erlang node name of a node's broker."""
     return f"rabbit@{node}"
 
 
@@ -85,7 +84,6 @@ class Member:
 
     @property
     def marked(self) -> bool:
-        """Whether the data directory has the membership marker."""
         return (self.directory / MARKER_FILE).exists()
 
     def report(self) -> Report:
@@ -188,7 +186,6 @@ class Member:
         return missing
 
     def not_ready_reason(self) -> str | None:
-        """Return why the broker is not a fully working member, or None if it is."""
         if not self.marked:
             return "it is not a cluster member"
         try:
@@ -230,7 +227,6 @@ class Member:
         raise BrokerError(f"{self.node} is needed by {len(critical)} queues: {listed}")
 
     def leave_maintenance(self) -> Mapping[str, Any]:
-        """Leave maintenance mode and rebalance the queue leaders."""
         result: Mapping[str, Any] = self.broker.evaluate(_LEAVE_MAINTENANCE, JOIN_SECONDS)
         return result
 

@@ -14,7 +14,6 @@ from trivet.node.services.rabbitmq.broker import Broker, binary
 TIMEOUT_SECONDS = 90.0
 """RabbitMQ waits up to 45 s for a new virtual host to start on all nodes."""
 MIRRORED = "classic_mirrored"
-QUEUE_TYPES = ("quorum", MIRRORED)
 POLICY = "trivet-mirrored"
 
 
@@ -23,7 +22,7 @@ class Definitions:
     """The desired configuration.
 
     Attributes:
-        queue_type: the type of durable queues that are declared without one; one of :data:`QUEUE_TYPES`.
+        queue_type: the type of durable queues that are declared without one: ``quorum`` or :data:`MIRRORED`.
     """
 
     cluster: str
@@ -33,7 +32,6 @@ class Definitions:
     queue_type: str
 
     def apply(self, broker: Broker) -> list[str]:
-        """Apply the configuration to the broker's cluster and return what changed."""
         changed: list[str] = broker.evaluate(self._expression(), TIMEOUT_SECONDS)
         return changed
 
@@ -53,7 +51,6 @@ class Definitions:
 
 
 def set_limits(broker: Broker, memory_bytes: int, disk_bytes: int) -> list[str]:
-    """Set a running broker's memory and disk limits, and return what changed."""
     changed: list[str] = broker.evaluate(_LIMITS % {"memory": memory_bytes, "disk": disk_bytes}, TIMEOUT_SECONDS)
     return changed
 

@@ -22,8 +22,6 @@ class Queues:
 
 @dataclass(frozen=True, kw_only=True)
 class RabbitmqFacts(ServiceFacts):
-    """The local broker's view of the cluster, and the state of its queue replicas."""
-
     NAME = "rabbitmq"
 
     unit: str = "unknown"

@@ -9,7 +9,6 @@ _MIRRORED = "list_local_mirrored_classic_without_synchronised_mirrors"
 HAS_MIRRORS = f"erlang:function_exported(rabbit_amqqueue, {_MIRRORED}, 0)"
 """Whether the broker supports classic mirrored queues. RabbitMQ 4 removed them and their functions."""
 MAX_LISTED_QUEUES = 5
-"""How many queue names are listed for each problem."""
 
 STATUS = (
     f'Shown = {MAX_LISTED_QUEUES}, HasMirrors = {HAS_MIRRORS}, DeadLetters = <<"{DEAD_LETTERS}">>,'

@@ -44,7 +44,6 @@ def symptoms(view: View) -> Iterator[Symptom]:
 
 
 def is_serving(facts: NodeFacts) -> bool:
-    """Return whether a node's broker accepts messages."""
     broker = facts.of(RabbitmqFacts)
     return broker.error is None and broker.up and not broker.maintenance
 

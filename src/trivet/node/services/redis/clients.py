@@ -67,7 +67,6 @@ class InstanceClients:
         self._names = {member.address: member.name for member in node.members}
 
     def list_connections(self) -> list[ClientConnection]:
-        """List the application's connections."""
         with self._connect() as client:
             try:
                 lines = [line for kind in _TYPES for line in client.text("CLIENT", "LIST", "TYPE", kind).splitlines()]
@@ -85,7 +84,6 @@ class InstanceClients:
         ]
 
     def close_connections(self, numbers: Collection[int]) -> None:
-        """Close these connections, ignoring those that have already ended."""
         with self._connect() as client:
             for number in numbers:
                 with contextlib.suppress(RedisReplyError):

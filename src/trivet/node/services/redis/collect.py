@@ -55,7 +55,6 @@ class RedisClient:
                 raise NoAnswer(f"{self._endpoint}: {error}") from error
 
     def ask(self, *words: str) -> Reply:
-        """Send one command and return its reply."""
         request = f"*{len(words)}\r\n" + "".join(f"${len(word.encode())}\r\n{word}\r\n" for word in words)
         try:
             self._socket.settimeout(self._deadline.call())
@@ -65,7 +64,6 @@ class RedisClient:
             raise NoAnswer(f"{self._endpoint}: {error}") from error
 
     def text(self, *words: str) -> str:
-        """Send a command and return its string reply."""
         reply = self.ask(*words)
         if not isinstance(reply, str):
             raise NoAnswer(f"{self._endpoint}: expected a string reply to {words[0]}, got {type(reply).__name__}")
@@ -141,7 +139,6 @@ def instance_facts(config: NodeConfig, port: int, deadline: Deadline) -> RedisIn
 
 
 def sentinel_view(config: NodeConfig, name: str, deadline: Deadline) -> SentinelView:
-    """Query the local Sentinel about one instance."""
     try:
         with RedisClient(config.address, config.terms[SENTINEL_PORT], config.redis_password, deadline) as client:
             master = parse_pairs(client.ask("SENTINEL", "MASTER", name))
@@ -152,7 +149,6 @@ def sentinel_view(config: NodeConfig, name: str, deadline: Deadline) -> Sentinel
 
 
 def check_quorum(client: RedisClient, name: str) -> str:
-    """Return the reply to ``SENTINEL CKQUORUM``, even if it is an error."""
     try:
         return client.text("SENTINEL", "CKQUORUM", name)
     except RedisReplyError as error:
@@ -166,7 +162,6 @@ def parse_info(text: str) -> dict[str, str]:
 
 
 def parse_instance(text: str) -> RedisInstance:
-    """Parse an instance's ``INFO`` output."""
     info = parse_info(text)
     role = info.get("role", "")
     offset = info.get("master_repl_offset" if role == "master" else "slave_repl_offset", "0")

@@ -93,7 +93,6 @@ def run_clients(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
 
 
 def run_close(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Close each connection up to the given ID as soon as it is idle."""
     clients = InstanceClients(NodeConfig.from_mapping(config), args.instance)
     try:
         return client_loops.close(
@@ -228,7 +227,6 @@ class Failover:
         }
 
     def settle(self, primary: str) -> dict[str, Any]:
-        """Wait until all Sentinels and replicas follow the node named `primary`, then persist the roles."""
         started = time.monotonic()
         address = next((item.address for item in self._config.members if item.name == primary), None)
         if address is None:
@@ -296,7 +294,6 @@ class Failover:
             raise UnknownPrimaryError(f"{error}; its writes are paused") from error
 
     def _try_demote(self, old: str, new: str) -> bool:
-        """Send ``REPLICAOF`` to the old primary and return whether it took effect."""
         self._try_send(old, self._port, "REPLICAOF", new, str(self._port))
         view = self._instance_at(old)
         return view is not None and view.role == "slave" and view.primary_address == new
@@ -351,7 +348,6 @@ class Failover:
         return primaries[0]
 
     def _all_follow(self, primary: str) -> bool:
-        """Return whether every responding instance is an online, synced replica of the primary."""
         view = self._instance_at(primary)
         others = [self._instance_at(address) for address in self._addresses if address != primary]
         alive = [item for item in others if item is not None]
@@ -377,13 +373,11 @@ class Failover:
         return facts.parse_instance(reply) if isinstance(reply, str) else None
 
     def _try_send(self, address: str, port: int, *words: str) -> facts.Reply:
-        """Send a command; return None if it fails."""
         with contextlib.suppress(NoAnswer, RedisReplyError):
             return send_command(self._config, address, port, *words)
         return None
 
     def _send(self, address: str, port: int, *words: str) -> facts.Reply:
-        """Send a command; raise AgentError if it fails."""
         try:
             return send_command(self._config, address, port, *words)
         except (NoAnswer, RedisReplyError) as error:

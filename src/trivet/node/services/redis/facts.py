@@ -24,8 +24,6 @@ class RedisReplica:
 
 @dataclass(frozen=True, kw_only=True)
 class RedisInstance(ServiceFacts):
-    """One Redis instance of this node."""
-
     role: str = ""
     """``master`` or ``slave``, as Redis reports it."""
     loading: bool = False
@@ -69,8 +67,6 @@ class SentinelView(ServiceFacts):
 
 @dataclass(frozen=True, kw_only=True)
 class RedisFacts(ServiceFacts):
-    """The instances of Redis on this node and its Sentinel's view of each, by instance name."""
-
     NAME = "redis"
 
     instances: dict[str, RedisInstance] = field(default_factory=dict)

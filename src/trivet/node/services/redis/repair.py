@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from typing import Any
@@ -110,18 +111,17 @@ def _crash_loop_repair(view: View, unit: str) -> RepairAction | None:
 
 
 def _liveness_checks(config: NodeConfig, deadline: Deadline) -> Mapping[str, LivenessCheck]:
-    if "redis-sentinel" not in config.units:
-        return {}
-    return {"Sentinel liveness check": lambda: () if is_sentinel_responding(config, deadline) else ("redis-sentinel",)}
+    def ping_sentinel() -> tuple[str, ...]:
+        """Nothing else checks Sentinel continuously. Raise NoAnswer if it does not respond."""
+        with (
+            contextlib.suppress(RedisReplyError),
+            RedisClient(config.address, config.terms[SENTINEL_PORT], config.redis_password, deadline) as client,
+        ):
+            if client.ask("PING") == "PONG":
+                return ()
+        return ("redis-sentinel",)
 
-
-def is_sentinel_responding(config: NodeConfig, deadline: Deadline) -> bool:
-    """Ping the local Sentinel, which nothing else checks continuously. Raise NoAnswer if it does not respond."""
-    try:
-        with RedisClient(config.address, config.terms[SENTINEL_PORT], config.redis_password, deadline) as client:
-            return client.ask("PING") == "PONG"
-    except RedisReplyError:
-        return False
+    return {"Sentinel liveness check": ping_sentinel} if "redis-sentinel" in config.units else {}
 
 
 REPAIR = Repair(

@@ -81,14 +81,14 @@ def check_commands(data_dir: Path, engine: str) -> Iterator[list[str]]:
         yield [f"{engine}-check-rdb", str(data_dir / "dump.rdb")]
 
 
-def quarantine_files(data_dir: Path, keep: int = QUARANTINE_SETS_TO_KEEP) -> str:
-    """Move the data files to a new directory and return its path. Delete all but the newest `keep` directories."""
+def quarantine_files(data_dir: Path) -> str:
+    """Move the data files to a new directory and return its path. Delete the oldest such directories."""
     target = data_dir / QUARANTINE_DIRECTORY / time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
     target.mkdir(parents=True)
     for name in DATA_FILES:
         with contextlib.suppress(FileNotFoundError):
             (data_dir / name).rename(target / name)
-    for old in sorted((data_dir / QUARANTINE_DIRECTORY).iterdir())[:-keep]:
+    for old in sorted((data_dir / QUARANTINE_DIRECTORY).iterdir())[:-QUARANTINE_SETS_TO_KEEP]:
         shutil.rmtree(old)
     return str(target)
 
@@ -124,7 +124,6 @@ def _require_primary(name: str, primary: str, config: NodeConfig) -> RedisInstan
 
 
 def _wait_for_resync(name: str, primary: str, config: NodeConfig) -> float:
-    """Wait until the local instance has resynced, and return the elapsed seconds."""
     started = time.monotonic()
     while (seconds := time.monotonic() - started) < COPY_SECONDS:
         local = _query_instance(name, config.address, config)
@@ -135,7 +134,6 @@ def _wait_for_resync(name: str, primary: str, config: NodeConfig) -> float:
 
 
 def _query_instance(name: str, address: str, config: NodeConfig) -> RedisInstance | None:
-    """Return an instance's facts, or None if it does not respond."""
     try:
         return query_instance(config, address, config.terms[INSTANCES[name]], Deadline(CALL_SECONDS))
     except (NoAnswer, RedisReplyError):

@@ -10,7 +10,6 @@ SWITCHOVER_ORDER = ("session", "cache")
 
 
 def redis_primaries(facts: ClusterFacts, instance: str) -> tuple[str, ...]:
-    """Return the nodes on which the instance has the primary role."""
     return tuple(
         name
         for name, node in reachable_nodes(facts).items()

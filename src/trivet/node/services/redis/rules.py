@@ -143,7 +143,6 @@ class _InstanceChecker:
             yield Finding(SERVICE, None, self.busy_or_broken, reason, self._command(primaries[0]))
 
     def _check_proxies(self) -> Iterator[Finding]:
-        """Check that every HAProxy routes to the primary only."""
         for node, facts in self.cluster.machines():
             proxies = facts.of(ProxiesFacts)
             targets = [item.server for item in proxies.usable_servers(f"redis_{self.name}_primary")]

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 from collections.abc import Mapping
 from dataclasses import replace
@@ -25,7 +26,11 @@ def collect(config: NodeConfig, deadline: Deadline) -> SearchFacts:
         health = _get(config, "/_cluster/health?local=true&level=indices", deadline)
         settings = _get(config, "/_cluster/settings?flat_settings=true&local=true", deadline)
         facts = parse(root, health, settings, unit)
-        return _with_explanation(facts, config, deadline) if _is_stuck(facts) else facts
+        if _is_stuck(facts):
+            with contextlib.suppress(NoAnswer):
+                explanation = _get(config, "/_cluster/allocation/explain", deadline)
+                return replace(facts, full_nodes=full_nodes_in(explanation), older_nodes=older_nodes_in(explanation))
+        return facts
     except NoAnswer as error:
         return SearchFacts(error=str(error), down=isinstance(error, NotRunning), unit=unit)
 
@@ -35,17 +40,7 @@ def _is_stuck(facts: SearchFacts) -> bool:
     return facts.unassigned_shards > 0 and facts.nodes > 1 and not (facts.delayed_shards or facts.initializing_shards)
 
 
-def _with_explanation(facts: SearchFacts, config: NodeConfig, deadline: Deadline) -> SearchFacts:
-    """Add the cluster's explanation of an unassigned shard to the facts, if it gives one in time."""
-    try:
-        explanation = _get(config, "/_cluster/allocation/explain", deadline)
-    except NoAnswer:
-        return facts
-    return replace(facts, full_nodes=full_nodes_in(explanation), older_nodes=older_nodes_in(explanation))
-
-
 def full_nodes_in(explanation: Mapping[str, Any]) -> tuple[str, ...]:
-    """Return the nodes that an allocation explanation excludes because of disk usage."""
     return tuple(
         sorted(node for node, deciders in _rejecting_deciders(explanation).items() if "disk_threshold" in deciders)
     )
@@ -61,7 +56,6 @@ def older_nodes_in(explanation: Mapping[str, Any]) -> tuple[str, ...]:
 
 
 def _rejecting_deciders(explanation: Mapping[str, Any]) -> dict[str, set[str]]:
-    """Map each node to the allocation deciders that reject the shard."""
     return {
         str(node.get("node_name")): {
             str(decider.get("decider")) for decider in node.get("deciders", []) if decider.get("decision") == "NO"
@@ -84,7 +78,6 @@ def _get(config: NodeConfig, path: str, deadline: Deadline) -> dict[str, Any]:
 
 
 def parse(root: Mapping[str, Any], health: Mapping[str, Any], settings: Mapping[str, Any], unit: str) -> SearchFacts:
-    """Build the facts from the root, cluster health and cluster settings responses."""
     allocation, flag = parse_allocation(settings)
     return SearchFacts(
         unit=unit,

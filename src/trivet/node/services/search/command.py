@@ -25,7 +25,6 @@ TIMED_OUT = 408
 CREATED = 201
 NOT_FOUND = 404
 ALLOCATION_SECONDS = 3600.0
-"""Default expiry of an allocation limit."""
 SPREAD_SECONDS = 60.0
 WARM_INDEX = "trivet-warm"
 """A small hidden index that exists only during a warm-up. Every node gets a replica despite an allocation limit."""
@@ -69,7 +68,6 @@ def run_allocation(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[
 
 
 def allocation(config: Mapping[str, Any]) -> tuple[str, Flag | None]:
-    """Return the cluster's shard allocation setting and the flag of its owner."""
     return parse_allocation(request(config, "GET", "/_cluster/settings?flat_settings=true"))
 
 

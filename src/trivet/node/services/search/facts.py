@@ -10,8 +10,6 @@ from trivet.node.health.facts import Flag, ServiceFacts
 
 @dataclass(frozen=True, kw_only=True)
 class SearchFacts(ServiceFacts):
-    """The local search node's view of the cluster."""
-
     NAME = "search"
 
     unit: str = "unknown"
@@ -39,7 +37,6 @@ class SearchFacts(ServiceFacts):
 
     @property
     def in_cluster(self) -> bool:
-        """Whether the engine responded and has joined a cluster."""
         return self.error is None and bool(self.status) and self.cluster_uuid not in ("", "_na_")
 
 

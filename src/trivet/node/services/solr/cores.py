@@ -166,7 +166,6 @@ def _roll_back(url: str, directory: Path, applied: Mapping[str, Any], settle_sec
 
 
 def default_configset(program: Path) -> Path:
-    """Return the path of the ``_default`` configset in a Solr installation."""
     return program / "server/solr/configsets/_default/conf"
 
 

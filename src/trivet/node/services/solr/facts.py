@@ -12,8 +12,6 @@ STANDBY, STARTING, ACTIVE, LEAVING = "standby", "starting", "active", "leaving"
 
 @dataclass(frozen=True, kw_only=True)
 class SolrFacts(ServiceFacts):
-    """The state that the supervisor reports."""
-
     NAME = "solr"
 
     role: str = STANDBY

@@ -57,7 +57,6 @@ class Supervisor:
         self._restored = False
 
     def run(self) -> None:
-        """Run until SIGTERM."""
         signal.signal(signal.SIGTERM, lambda *_: setattr(self, "_ending", True))
         candidate = LockCandidate(self._volume.locks, self._config.name)
         self._write_state(self._facts)

@@ -46,7 +46,6 @@ class Volume:
             self.locks.mkdir(parents=True, exist_ok=True)
 
     def prepare_home(self) -> None:
-        """Prepare the Solr home before a start, swapping in a restored one if there is one."""
         if self.restored.exists():
             if self.home.exists():
                 shutil.rmtree(self.before, ignore_errors=True)
