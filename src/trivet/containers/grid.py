@@ -44,10 +44,7 @@ class Grid:
         def ensure(node: GridNode) -> None:
             existing = known.get(node.name)
             self._check_owner(node.name, existing)
-            if existing is None or not existing.made:
-                if existing is not None:
-                    # Left incomplete by a killed run.
-                    instances.delete(node.name)
+            if _prepare_creation(existing):
                 progress(f"creating {node.name} ({size.cpus} CPU, {size.memory_mib} MiB) at {node.address}")
                 instances.create(self._state, node, alias, size, self._files)
             instances.start(node.name)
@@ -64,8 +61,7 @@ class Grid:
         for machine in self._state.grid_machines:
             existing = instances.list_instances().get(machine.name)
             self._check_owner(machine.name, existing)
-            if existing is None or not existing.made:
-                instances.delete(machine.name)
+            if _prepare_creation(existing):
                 progress(f"creating {machine.name} ({size.cpus} CPU, {size.memory_mib} MiB) at {machine.address}")
                 alias = image.ensure_image(progress, image.node_image(debian.DEFAULT.name))
                 instances.create(self._state, machine, alias, size, self._files)
@@ -87,8 +83,7 @@ class Grid:
         existing = instances.list_instances().get(name)
         self._check_owner(name, existing)
         self._state.save()
-        if existing is None or not existing.made:
-            instances.delete(name)
+        if _prepare_creation(existing):
             alias = image.ensure_image(lambda text: None, image.node_image(self._state.release))
             instances.create(self._state, node, alias, size, self._files)
         instances.start(name)
@@ -137,3 +132,10 @@ class Grid:
         keys |= {node.address: instances.host_key(node.name) for node in machines if node.name in running}
         lines = [f"{node.address} {keys[node.address]}\n" for node in machines if node.address in keys]
         file.write_text("".join(lines), encoding="utf-8")
+
+
+def _prepare_creation(existing: instances.Instance | None) -> bool:
+    """Delete an instance that a killed run left incomplete, and return whether one must be created."""
+    if existing is not None and not existing.made:
+        instances.delete(existing.name)
+    return existing is None or not existing.made
