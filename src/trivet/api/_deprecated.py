@@ -20,6 +20,7 @@ SOURCES = {
     "inside": "machines.app_access.application machines.app_access.crons machines.app_access.logs",
     "labs": "machines.lab machines.ansible containers.machine",
     "measure": "operations.load_test",
+    "metrics": "operations.metrics metrics.formatting",
     "probes": "operations.load_test operations.probe probe.workloads results api._cli",
     "renting": "operations.provisioning",
     "shop": "operations.demo_project",

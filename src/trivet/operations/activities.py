@@ -7,14 +7,11 @@ import json
 from typing import Any
 
 from trivet.branches.names import environment_id
-from trivet.errors import InputError, RemoteError
+from trivet.errors import InputError
 from trivet.machines.ansible import load_environment
-from trivet.machines.remote import Nodes
-from trivet.operations.integration import inventory_of, is_branch, local_integration, resolve_branch
+from trivet.operations.integration import inventory_of, is_branch, local_integration, resolve_branch, run_on_grid
 from trivet.push.activity import activities, read_log, to_dict
 from trivet.push.settings import ACTIVITIES
-
-__all__ = ["list_activities", "log"]
 
 TIMEOUT_SECONDS = 60.0
 
@@ -61,14 +58,6 @@ def _query_grid(name: str, subcommand: str, *words: str) -> str:
         )
     project, colon, branch = name.partition(":")
     environment = load_environment(project)
-    if environment.grid is None:
-        raise InputError(f"{environment.name} has no grid machine (group trivet_grid of {environment.inventory})")
-    with Nodes(environment) as nodes:
-        result = nodes.run(
-            environment.grid,
-            ["trivet", "activity", subcommand, f"{environment.label}{colon}{branch}", *words],
-            TIMEOUT_SECONDS,
-        )
-    if result.code != 0:
-        raise RemoteError(f"{environment.grid.name}: {result.error or result.output.strip()}")
-    return result.output
+    return run_on_grid(
+        environment, ["activity", subcommand, f"{environment.label}{colon}{branch}", *words], TIMEOUT_SECONDS
+    )

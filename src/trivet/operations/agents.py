@@ -3,16 +3,16 @@
 
 from __future__ import annotations
 
-from dataclasses import asdict, dataclass
-from typing import Any
+from dataclasses import dataclass
 
 from trivet.errors import RemoteError
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
+from trivet.operations.serializable import Serializable
 
 
 @dataclass(frozen=True, slots=True)
-class AgentsResult:
+class AgentsResult(Serializable):
     """The result of pausing or resuming the agents.
 
     Attributes:
@@ -22,10 +22,6 @@ class AgentsResult:
 
     done: dict[str, float | None]
     problems: dict[str, str]
-
-    def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
-        return asdict(self)
 
 
 def pause(environment: Environment, owner: str, seconds: float) -> AgentsResult:

@@ -5,8 +5,7 @@ from __future__ import annotations
 
 import json
 from contextlib import suppress
-from dataclasses import asdict, dataclass
-from typing import Any
+from dataclasses import dataclass
 
 from trivet.errors import InputError, RemoteError
 from trivet.machines.ansible import load_environment
@@ -15,6 +14,7 @@ from trivet.model import Environment, Node
 from trivet.node.agent.alerts import build_alert
 from trivet.node.agent.repair import IncidentEvent, Notice
 from trivet.node.common.symptom import Symptom
+from trivet.operations.serializable import Serializable
 from trivet.paths import machine_inventories_directory
 
 TEST_TIMEOUT_SECONDS = 60.0
@@ -22,7 +22,7 @@ SEND_TIMEOUT_SECONDS = 120.0
 
 
 @dataclass(frozen=True, slots=True)
-class SentAlert:
+class SentAlert(Serializable):
     """A test alert from one node.
 
     Attributes:
@@ -33,10 +33,6 @@ class SentAlert:
     node: str
     receiver: str
     error: str
-
-    def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
-        return asdict(self)
 
 
 def send_test_alert(environment: Environment) -> tuple[SentAlert, ...]:

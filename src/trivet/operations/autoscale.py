@@ -22,8 +22,6 @@ from trivet.metrics.read import Reader, require_metrics
 from trivet.model import Environment, Node
 from trivet.operations.load_test import reported
 
-__all__ = ["Decision", "autoscale", "check_autoscale", "plan_autoscale"]
-
 RETRY_SECONDS = 600
 """The delay before another scale-out after a failed one."""
 RECENT_RUNS = 10

@@ -34,14 +34,13 @@ def list_all(project: str) -> Json:
 
 
 class LocalBranch:
-    """A branch, as :func:`integration.resolve_branch` resolves it. Changes are recorded as activities."""
+    """The actions of ``trivet.api.Branch``, on the grid machine. Changes are recorded as activities."""
 
     def __init__(self, name: str, project: str, log: Log) -> None:
         self._grid, self._log = local_integration(), log
         self._project, self._name = self._key = integration.resolve_branch(self._grid, name, project)
 
     def create(self, parent: str) -> Json:
-        """Copy the parent's code and data, and create the branch in Git."""
         with record_activity("branch", *self._key, self._log) as log:
             integration.check_branch_name(*self._key)
             created = self._grid.branch(*self._key, parent, log)
@@ -49,12 +48,10 @@ class LocalBranch:
         return _summary(created)
 
     def push(self, source: str, application: str) -> Json:
-        """Build and deploy a directory or commit."""
         origin = Source.named(source, application)
         return self._change("push", lambda log: self._grid.push(*self._key, origin, log))
 
     def info(self) -> Json:
-        """Return its state, address and containers."""
         return integration.describe_environment(self._grid, *self._key)
 
     def state(self) -> Json:
@@ -62,19 +59,15 @@ class LocalBranch:
         return _summary(self._grid.registry.get(*self._key))
 
     def parent(self) -> str:
-        """Return its parent branch, or raise InputError."""
         return integration.parent_of(self._grid, *self._key)
 
     def activate(self) -> Json:
-        """Recreate its containers."""
         return self._change("activate", lambda log: self._grid.activate(*self._key, log))
 
     def redeploy(self) -> Json:
-        """Deploy its release again."""
         return self._change("redeploy", lambda log: self._grid.redeploy(*self._key, log))
 
     def merge(self, target: str) -> Json:
-        """Merge it into the target, by default its parent."""
         target = target or self.parent()
         return {
             "branch": self._name,
@@ -83,7 +76,6 @@ class LocalBranch:
         }
 
     def sync(self, *, code: bool, data: bool) -> Json:
-        """Update it with the parent's code, data or both."""
         parent = self.parent()
         if code:
             integration.merge_branch(self._project, parent, self._name, self._log)
@@ -93,36 +85,29 @@ class LocalBranch:
         return self.state()
 
     def create_snapshot(self, snapshot: str) -> Json:
-        """Save all its data under a name."""
         with record_activity("snapshot", *self._key, self._log) as log:
             seconds = self._grid.snapshot(*self._key, snapshot)
             log(f"created snapshot {snapshot} of {self._name}")
         return {"snapshot": snapshot, "still_seconds": round(seconds, 2)}
 
     def snapshots(self) -> Json:
-        """Return the creation time of each snapshot."""
         return {"snapshots": self._grid.snapshots(*self._key)}
 
     def restore_snapshot(self, snapshot: str) -> Json:
-        """Replace all its data."""
         self.state()
         return self._change("restore", lambda log: self._grid.restore(*self._key, snapshot, log))
 
     def pause(self) -> None:
-        """Stop its containers."""
         self._grid.idle_controller.pause(*self._key)
 
     def resume(self) -> Json:
-        """Start its containers."""
         return {"environments": [self._grid.idle_controller.resume(*self._key).to_dict()]}
 
     def deactivate(self) -> None:
-        """Remove its containers and data."""
         with record_activity("deactivate", *self._key, self._log):
             self._grid.deactivate(*self._key)
 
     def delete(self) -> None:
-        """Remove the environment."""
         self.state()
         with record_activity("delete", *self._key, self._log):
             self._grid.delete(*self._key)

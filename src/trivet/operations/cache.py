@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from typing import Any
 from urllib.parse import SplitResult, quote, urlsplit
 
@@ -14,6 +14,7 @@ from trivet.model import Environment, Node
 from trivet.node.health.formats import known_keys
 from trivet.node.services.cache import keys
 from trivet.node.specs.cache import ENABLED
+from trivet.operations.serializable import Serializable
 from trivet.user_input import did_you_mean, is_host, parse_host, trim_pasted
 
 MAX_PURGE_BYTES = 24_000
@@ -24,7 +25,7 @@ _UNQUOTED = "!$%&'()*+,/:;=?@[]|"
 
 
 @dataclass(frozen=True, slots=True)
-class NodeCache:
+class NodeCache(Serializable):
     """One node's cache counters since Varnish started.
 
     Attributes:
@@ -49,10 +50,6 @@ class NodeCache:
     purges: int = 0
     uptime_seconds: int = 0
 
-    def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
-        return asdict(self)
-
 
 @dataclass(frozen=True, slots=True)
 class CachedCopy:
@@ -69,7 +66,7 @@ class CachedCopy:
 
 
 @dataclass(frozen=True, slots=True)
-class CacheExplanation:
+class CacheExplanation(Serializable):
     """How the cache handles a guest's request for a page.
 
     Attributes:
@@ -84,10 +81,6 @@ class CacheExplanation:
     fetched: bool
     copies: tuple[CachedCopy, ...]
     tags: tuple[str, ...]
-
-    def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
-        return asdict(self)
 
 
 def cache_status(environment: Environment) -> tuple[NodeCache, ...]:

@@ -5,14 +5,15 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable
-from dataclasses import asdict, dataclass, replace
+from dataclasses import dataclass, replace
 from typing import Any
 
 from trivet.changes.run.tracked_run import track_run
 from trivet.errors import InputError, LeaseHeld, RemoteError
 from trivet.machines.remote import Nodes, RemoteResult
-from trivet.model import Environment, Node, labels
+from trivet.model import Environment, labels
 from trivet.node.agent.journal import OPEN_STATES, is_change
+from trivet.operations.serializable import Serializable
 
 LIST_TIMEOUT_SECONDS = 120.0
 """A search cluster without quorum is slow to respond."""
@@ -60,12 +61,11 @@ class Selection:
     expired: bool = False
 
     def has(self, flag: StaleFlag) -> bool:
-        """Return whether the flag matches the filter."""
         return self.owner in (None, flag.owner) and (flag.expired or not self.expired)
 
 
 @dataclass(frozen=True, slots=True)
-class StaleFlags:
+class StaleFlags(Serializable):
     """The flags that are set in an environment.
 
     Attributes:
@@ -81,13 +81,9 @@ class StaleFlags:
     lease: dict[str, Any] | None
     interrupted: tuple[dict[str, Any], ...]
 
-    def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
-        return asdict(self)
-
 
 @dataclass(frozen=True, slots=True)
-class Cleaned:
+class Cleaned(Serializable):
     """The flags that were removed and those that remain, according to a second listing.
 
     Attributes:
@@ -99,10 +95,6 @@ class Cleaned:
     ending: tuple[StaleFlag, ...]
     left: tuple[StaleFlag, ...]
     problems: tuple[str, ...]
-
-    def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
-        return asdict(self)
 
 
 def left_behind(environment: Environment, selection: Selection) -> StaleFlags:
@@ -183,23 +175,17 @@ def _remove(nodes: Nodes, flags: Iterable[StaleFlag], *, expired: bool) -> list[
     targets = dict.fromkeys((flag.node, flag.kind, flag.owner) for flag in flags)
     for name, kind, owner in targets:
         argv = ["flags", "clear", "--kind", kind, "--owner", owner, *(["--expired"] if expired else [])]
-        members = [node for node in nodes.environment.nodes if name in (None, node.name)]
-        failures = _first_success(nodes, members, argv)
-        if len(failures) == len(members):
+        failures = []
+        for node in nodes.environment.nodes:
+            if name in (None, node.name):
+                try:
+                    nodes.agent(node, *argv, timeout=CLEAR_TIMEOUT_SECONDS)
+                    break
+                except RemoteError as error:
+                    failures.append(error.message)
+        else:
             problems += failures
     return problems
-
-
-def _first_success(nodes: Nodes, members: Iterable[Node], argv: list[str]) -> list[str]:
-    """Run an agent command on one node after another until it succeeds. Return the errors of the failed attempts."""
-    failures = []
-    for node in members:
-        try:
-            nodes.agent(node, *argv, timeout=CLEAR_TIMEOUT_SECONDS)
-            break
-        except RemoteError as error:
-            failures.append(error.message)
-    return failures
 
 
 def _list_flags(nodes: Nodes, selection: Selection) -> StaleFlags:
@@ -247,17 +233,8 @@ def _parse_response(result: RemoteResult, environment: Environment) -> tuple[dic
 
 
 def _parse_flag(node: str, item: dict[str, Any]) -> StaleFlag:
-    return StaleFlag(
-        node=None if item["scope"] == "cluster" else node,
-        kind=item["kind"],
-        subject=item["subject"],
-        owner=item["owner"],
-        what=item["what"],
-        since=item["since"],
-        expires=item["expires"],
-        expired=item["expired"],
-        ending=item["ending"],
-    )
+    keys = ("kind", "subject", "owner", "what", "since", "expires", "expired", "ending")
+    return StaleFlag(None if item["scope"] == "cluster" else node, **{key: item[key] for key in keys})
 
 
 def _unfinished_journals(nodes: Nodes, errors: dict[str, str]) -> tuple[dict[str, Any], ...]:

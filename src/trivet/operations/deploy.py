@@ -139,7 +139,6 @@ def check_resumable(environment: Environment) -> None:
 
 
 def resume(environment: Environment, listener: Listener, stop: StopRequest | None) -> DeployReport:
-    """Continue an interrupted deploy."""
     with Deploys(environment) as deploys:
         return _run_with_report(environment, deploys, Deploys.resume, listener, stop)
 

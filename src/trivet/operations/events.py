@@ -4,13 +4,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from typing import Any
 
 from trivet.errors import RemoteError
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
 from trivet.node.agent.journal import merge
+from trivet.operations.serializable import Serializable
 
 Event = dict[str, Any]
 NO_NODE = "run"
@@ -18,7 +19,7 @@ NO_NODE = "run"
 
 
 @dataclass(frozen=True, slots=True)
-class Timeline:
+class Timeline(Serializable):
     """Events, oldest first.
 
     Attributes:
@@ -28,10 +29,6 @@ class Timeline:
 
     events: tuple[Event, ...]
     silent: dict[str, str]
-
-    def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
-        return asdict(self)
 
 
 def events(environment: Environment, since: float) -> Timeline:
@@ -59,7 +56,6 @@ def _read_agent_events(nodes: Nodes, node: Node, since: float) -> list[Event] | 
 
 
 def format_event(event: Mapping[str, Any]) -> str:
-    """Format an agent's event as one line."""
     reason = str(event.get("text") or event.get("reason") or event.get("incident") or "")
     by = f"by {event['by']}" if event.get("by") else ""
     remedy = event.get("remedy") or {}

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable
+from contextlib import nullcontext
 from typing import Any
 
 from trivet.branches.certificate import FAILURE_REPORTED_FILE, Certificate
@@ -22,7 +23,6 @@ class DataLossError(InputError):
 
 
 def local_grid() -> Evacuation:
-    """Return the grid that this machine controls."""
     return local_integration_as(Evacuation)
 
 
@@ -93,11 +93,8 @@ def _run_for_each(
     problems = []
     for item in environments:
         try:
-            if kind:
-                with record_activity(kind, item.project, item.branch, log) as activity_log:
-                    action(item, activity_log)
-            else:
-                action(item, log)
+            with record_activity(kind, item.project, item.branch, log) if kind else nullcontext(log) as item_log:
+                action(item, item_log)
         except TrivetError as error:
             problems.append(error.message)
     if problems:

@@ -6,7 +6,7 @@ from __future__ import annotations
 import getpass
 import json
 import os
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
@@ -34,7 +34,7 @@ from trivet.push.activity import Activity
 from trivet.push.merge import Branches
 from trivet.push.ref_checks import check_ref_names
 from trivet.push.refs import BRANCH, Push
-from trivet.push.settings import ACTIVITIES, FILE, read_settings
+from trivet.push.settings import ACTIVITIES, FILE, Project, read_settings
 
 SEPARATOR = ":"
 """Separates a project from a branch. Git does not allow it in branch names."""
@@ -110,19 +110,36 @@ def resolve_project(integration: Integration, name: str) -> str:
 def _projects(integration: Integration) -> dict[str, str]:
     """Map the names of this machine's projects, and of the environments that they deploy to, to project names."""
     projects = {item.project: item.project for item in integration.registry.list()}
-    for project in read_settings().projects.values() if FILE.is_file() else ():
+    for project in _configured_projects().values():
         projects |= {**dict.fromkeys(project.branches.values(), project.name), project.name: project.name}
     return projects
+
+
+def _configured_projects() -> Mapping[str, Project]:
+    return read_settings().projects if FILE.is_file() else {}
 
 
 def _remote_environment(integration: Integration, project: str) -> Environment | None:
     """Return the environment whose grid machine hosts the project, or None if this machine hosts it."""
     if not project or project in _projects(integration) or FILE.is_file() or not has_inventory(project):
         return None
-    environment = load_environment(project)
+    return load_environment(project)
+
+
+def _grid_node(environment: Environment) -> Node:
     if environment.grid is None:
         raise InputError(f"{environment.name} has no grid machine (group trivet_grid of {environment.inventory})")
-    return environment
+    return environment.grid
+
+
+def run_on_grid(environment: Environment, argv: list[str], timeout_seconds: float) -> str:
+    """Run ``trivet ARGV`` on the environment's grid machine, and return its output."""
+    grid = _grid_node(environment)
+    with Nodes(environment) as nodes:
+        result = nodes.run(grid, ["trivet", *argv], timeout_seconds)
+    if result.code != 0:
+        raise RemoteError(f"{grid.name}: {result.error or result.output.strip()}")
+    return result.output
 
 
 def grid_command(name: str, project: str, argv: Sequence[str], *, terminal: bool) -> NodeCommand | None:
@@ -130,11 +147,10 @@ def grid_command(name: str, project: str, argv: Sequence[str], *, terminal: bool
 
     Args:
         name: A branch, as for :func:`resolve_branch`.
-        terminal: Allocate a terminal.
     """
     prefix = _split_name(name, project)[0]
     environment = _remote_environment(local_integration(), prefix)
-    if environment is None or environment.grid is None:
+    if environment is None:
         return None
     # The grid machine identifies an environment by its label, not by its path on this machine.
     labelled = [
@@ -142,7 +158,7 @@ def grid_command(name: str, project: str, argv: Sequence[str], *, terminal: bool
         for argument in argv
     ]
     command = ["env", f"{USER_VARIABLE}={encode_user(acting_person())}", "trivet", *labelled]
-    return node_command(environment.grid, command, terminal=terminal)
+    return node_command(_grid_node(environment), command, terminal=terminal)
 
 
 def acting_person() -> str:
@@ -170,11 +186,8 @@ def record_activity(kind: str, project: str, branch: str, log: Log) -> Iterator[
     record = Activity.begin(ACTIVITIES, log, kind=kind, project=project, push=push, by=acting_person())
     try:
         yield record.line
-    except TrivetError as error:
-        record.end(activity.FAILED, error.message)
-        raise
     except BaseException as error:
-        record.end(activity.FAILED, type(error).__name__)
+        record.end(activity.FAILED, error.message if isinstance(error, TrivetError) else type(error).__name__)
         raise
     record.end(activity.DONE, f"{kind} of {branch}: done")
 
@@ -201,13 +214,13 @@ def merge_branch(project: str, source: str, target: str, log: Log) -> str:
 
 def check_branch_name(project: str, branch: str) -> None:
     """Raise InputError if Git cannot store this branch name alongside the project's existing branches."""
-    if FILE.is_file() and project in (projects := read_settings().projects):
+    if project in (projects := _configured_projects()):
         check_ref_names([f"{BRANCH}{branch}"], Branches(projects[project].repository, acting_person()).refs())
 
 
 def create_git_branch(project: str, branch: str, parent: str, log: Log) -> None:
     """Create the Git branch at its parent's commit. Do nothing if Git has neither branch."""
-    if not FILE.is_file() or project not in (projects := read_settings().projects):
+    if project not in (projects := _configured_projects()):
         return
     branches = Branches(projects[project].repository, acting_person())
     if not branches.begin(branch, parent) and (commit := branches.commit(branch)) != branches.commit(parent):
@@ -257,13 +270,8 @@ def locate_environment(name: str) -> Environment:
         if (inventory := inventory_of(project, branch)) is not None:
             return load_environment(inventory)
         return _with_exec_transport(integration.idle_controller.resume(project, branch), None, "")
-    assert remote.grid is not None
-    with Nodes(remote) as nodes:
-        argv = ["trivet", "environment", "wake", name, "--json"]
-        result = nodes.run(remote.grid, argv, RESUME_TIMEOUT_SECONDS)
-    if result.code != 0:
-        raise RemoteError(f"{remote.grid.name}: {result.error or result.output.strip()}")
-    response = json.loads(result.output.splitlines()[-1])
+    output = run_on_grid(remote, ["environment", "wake", name, "--json"], RESUME_TIMEOUT_SECONDS)
+    response = json.loads(output.splitlines()[-1])
     return _with_exec_transport(
         BranchEnvironment.from_dict(response["environments"][0]), remote.grid, f"{remote.label}{SEPARATOR}"
     )
@@ -271,7 +279,7 @@ def locate_environment(name: str) -> Environment:
 
 def inventory_of(project: str, branch: str) -> str | None:
     """Return the inventory that a branch deploys to, or None if it has a branch environment."""
-    projects = read_settings().projects if FILE.is_file() else {}
+    projects = _configured_projects()
     return projects[project].branches.get(branch) if project in projects else None
 
 

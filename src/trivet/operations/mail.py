@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -14,6 +14,7 @@ from trivet.machines.ansible.secrets import write_vault
 from trivet.machines.ansible.yaml_writer import Literal
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
+from trivet.operations.serializable import Serializable
 from trivet.release.runtime.mail import PASSWORD, PORT, RELAY, USER
 from trivet.release.runtime.mail import blocked_port as blocked_port
 from trivet.user_input import host, is_host, trim_pasted
@@ -31,7 +32,7 @@ TIMEOUT_SECONDS = 100.0
 
 
 @dataclass(frozen=True, slots=True)
-class SentMail:
+class SentMail(Serializable):
     """The delivery status of a test message.
 
     Attributes:
@@ -50,10 +51,6 @@ class SentMail:
     def ok(self) -> bool:
         """Whether the relay accepted the message."""
         return self.state == TAKEN
-
-    def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
-        return asdict(self)
 
 
 def relay_variables(server: str, user: str = "") -> dict[str, Any]:

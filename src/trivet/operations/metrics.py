@@ -11,24 +11,18 @@ from typing import Any
 from trivet.machines.remote import Nodes
 from trivet.metrics.export import grafana_dashboard, prometheus_rules
 from trivet.metrics.flame import flame_graph
-from trivet.metrics.formatting import ROUTE_COLUMNS, amount, describe_statement, period, route_cells
 from trivet.metrics.read import Reader
 from trivet.model import Environment
 from trivet.operations.cache import normalize_url
 
 __all__ = [
-    "ROUTE_COLUMNS",
-    "amount",
-    "describe_statement",
     "errors",
     "flame_graph",
     "grafana_dashboard",
     "metrics",
-    "period",
     "profile_page",
     "prometheus_rules",
     "query",
-    "route_cells",
     "trace",
 ]
 

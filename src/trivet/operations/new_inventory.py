@@ -142,7 +142,6 @@ def is_path_in_use(directory: Path) -> bool:
 
 
 def check_name(name: str) -> None:
-    """Raise InputError unless the name is a valid environment name."""
     if not NAME_PATTERN.fullmatch(name):
         raise InputError(f"{name!r} is not a valid environment name: use lower-case letters, digits and hyphens")
 

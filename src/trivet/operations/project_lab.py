@@ -16,8 +16,6 @@ from trivet.release.build.credentials import AUTH_VARIABLE
 from trivet.release.project import Project
 from trivet.release.project.variables import BUILD
 
-__all__ = ["BUILD_AUTH", "DOMAIN", "build_variables", "check_before_lab", "lab_inventory", "require_deployable"]
-
 DOMAIN = "shop.test"
 BUILD_AUTH = f"{BUILD}{AUTH_VARIABLE}"
 

@@ -195,7 +195,6 @@ def load_existing_inventory(directory: Path, request: InventoryRequest, options:
 
 
 def has_token(environment: Environment) -> bool:
-    """Return whether the inventory has an API token."""
     return InventoryFiles(environment.inventory).has_token()
 
 

@@ -48,7 +48,7 @@ class Output:
     gone: bool = False
 
     def __call__(self, line: str) -> None:
-        """Send a line. Raise ClientGone if the client has disconnected and the push can still be canceled."""
+        """Send a line. Raise ClientDisconnected if the client is gone and the push can still be canceled."""
         if self.gone:
             return
         try:
@@ -96,8 +96,6 @@ def receive(name: str, lines: Iterable[str], *, by: str, quarantine: str, output
 
 
 class _PushHandler:
-    """Handles one push."""
-
     def __init__(self, project: Project, push: Push, record: Activity, output: Output, queue_seconds: float) -> None:
         self._project = project
         self._push = push
@@ -153,7 +151,6 @@ class _PushHandler:
                 self._deploy(environment, project)
 
     def _deploy_branch_environment(self, objects: Path) -> None:
-        """Deploy the branch to its own branch environment on this machine."""
         push, log = self._push, self._activity.line
         log(f"Processing activity: {self._activity.record.by} pushed to {push.branch}")
         with self._queue.lock(self._activity.record.id):

@@ -24,6 +24,7 @@ from trivet.node.health.config import Member, NodeConfig
 from trivet.node.health.facts import NodeFacts, Unreachable
 from trivet.node.services.database.election import MemberReport, elect
 from trivet.node.specs import deprecated
+from trivet.operations.serializable import Serializable
 
 SERVICES = ("database", "redis", "search", "files")
 """The services that can be selected, as they are named in a health report."""
@@ -58,7 +59,7 @@ class Repair:
 
 
 @dataclass(frozen=True, slots=True)
-class RecoveryPlan:
+class RecoveryPlan(Serializable):
     """The current problems and their repairs.
 
     Attributes:
@@ -71,13 +72,9 @@ class RecoveryPlan:
     silent: dict[str, str]
     election: dict[str, Any] | None
 
-    def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
-        return asdict(self)
-
 
 @dataclass(frozen=True, slots=True)
-class Recovery:
+class Recovery(Serializable):
     """The result of a recovery.
 
     Attributes:
@@ -90,17 +87,13 @@ class Recovery:
     left: tuple[Repair, ...]
     states: dict[str, str]
 
-    def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
-        return asdict(self)
-
 
 def plan(environment: Environment, service: str | None) -> RecoveryPlan:
     """Return what a recovery of one service, or of all for None, would do. Changes nothing."""
     selected = selected_services(service)
     with Nodes(environment) as nodes:
         snapshot = _take_snapshot(nodes)
-    steps = tuple(step for view in snapshot.views.values() for step in _repairs(view, selected))
+    steps = _repairs(snapshot, selected)
     members = members_of(environment)
     outage = "database" in selected and len(members) > 1 and not any(item.primary for item in snapshot.reports.values())
     election = asdict(elect(members, snapshot.reports)) if outage else None
@@ -134,7 +127,6 @@ def selected_services(service: str | None) -> frozenset[str]:
 
 
 def members_of(environment: Environment) -> tuple[Member, ...]:
-    """Return the nodes as the agents' cluster members."""
     return tuple(Member(node.name, node.node_id, node.address) for node in environment.nodes)
 
 
@@ -151,14 +143,13 @@ def _take_snapshot(nodes: Nodes) -> _Snapshot:
     environment = nodes.environment
     observation = observe(nodes)
     reports = _galera_reports(nodes, environment.nodes)
-    facts = {name: item for name, item in observation.facts.items() if isinstance(item, NodeFacts)}
     unreachable = {name: item.reason for name, item in observation.facts.items() if isinstance(item, Unreachable)}
     members = members_of(environment)
     # Ignore a pause: operators pause the agents in order to run a recovery themselves.
     member_facts = {
-        item.name: replace(facts[item.name], host=replace(facts[item.name].host, pause=None))
-        for item in members
-        if item.name in facts
+        member.name: replace(facts, host=replace(facts.host, pause=None))
+        for member in members
+        if isinstance(facts := observation.facts.get(member.name), NodeFacts)
     }
     views = {}
     for member in members:
@@ -183,10 +174,13 @@ def _galera_reports(nodes: Nodes, members: Iterable[Node]) -> dict[str, MemberRe
     return reports
 
 
-def _repairs(view: View, selected: frozenset[str]) -> Iterable[Repair]:
-    for symptom in symptoms(view):
-        if symptom.service in selected and not is_suppressed(view, symptom):
-            yield _repair_for(view, symptom)
+def _repairs(snapshot: _Snapshot, selected: frozenset[str]) -> tuple[Repair, ...]:
+    return tuple(
+        _repair_for(view, symptom)
+        for view in snapshot.views.values()
+        for symptom in symptoms(view)
+        if symptom.service in selected and not is_suppressed(view, symptom)
+    )
 
 
 def _repair_for(view: View, symptom: Symptom) -> Repair:
@@ -207,8 +201,6 @@ def repair_command(remedy: RepairAction) -> tuple[str, ...]:
 
 
 class _RecoveryRun:
-    """A running recovery."""
-
     def __init__(self, nodes: Nodes, selected: frozenset[str], run: TrackedRun, tell: Log) -> None:
         self._nodes = nodes
         self._selected = selected
@@ -225,14 +217,11 @@ class _RecoveryRun:
         while True:
             snapshot = _take_snapshot(self._nodes)
             acted_at = time.monotonic() if self._apply_repairs(snapshot) else acted_at
-            remaining = [step for view in snapshot.views.values() for step in _repairs(view, self._selected)]
+            remaining = _repairs(snapshot, self._selected)
             idle_checks = 0 if any(step.order or step.waits for step in remaining) else idle_checks + 1
             if idle_checks >= IDLE_CHECKS or time.monotonic() - acted_at > STALLED_SECONDS:
-                return Recovery(
-                    tuple(self._done),
-                    tuple(remaining),
-                    {name: snapshot.states[name] for name in sorted(self._selected)},
-                )
+                states = {name: snapshot.states[name] for name in sorted(self._selected)}
+                return Recovery(tuple(self._done), remaining, states)
             if time.monotonic() > deadline:
                 raise TrivetError(
                     f"timed out after {TOTAL_SECONDS / 60:.0f} min: {'; '.join(step.reason for step in remaining)}",

@@ -7,8 +7,6 @@ from trivet.changes.run.runs import RunDetails, RunSummary, list_runs, read_run
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
 
-__all__ = ["SHOWN_RUNS", "RunDetails", "RunSummary", "run_details", "runs"]
-
 SHOWN_RUNS = 20
 
 

@@ -4,13 +4,13 @@
 from __future__ import annotations
 
 import json
-import time
 from dataclasses import dataclass
 from pathlib import Path
 
 from trivet.errors import RemoteError
 from trivet.machines.app_access.application import connect_to_application
 from trivet.model import Environment
+from trivet.node.common.wait import attempts
 
 PROGRAM = Path(__file__).with_suffix(".php")
 NAMES = ("Trivet Kettle", "Trivet Skillet", "Trivet Teapot")
@@ -38,15 +38,12 @@ def add_sample_products(environment: Environment) -> list[SampleProduct]:
     """
     client = connect_to_application(environment)
     program = PROGRAM.read_text(encoding="utf-8").removeprefix("<?php")
-    deadline = time.monotonic() + INDEX_SECONDS
-    while True:
+    for _ in attempts(INDEX_SECONDS, RETRY_SECONDS):
         # Magento and its modules may print notices first.
         result = json.loads(client.read(["php", "-r", program, "--", *NAMES]).splitlines()[-1])
         if result["indexed"]:
             return [SampleProduct(**product) for product in result["products"]]
-        if time.monotonic() > deadline:
-            raise RemoteError(
-                f"the search of {environment.name} does not find the sample products after {INDEX_SECONDS:.0f} s",
-                f"trivet ssh {environment.label} -- php bin/magento indexer:status",
-            )
-        time.sleep(RETRY_SECONDS)
+    raise RemoteError(
+        f"the search of {environment.name} does not find the sample products after {INDEX_SECONDS:.0f} s",
+        f"trivet ssh {environment.label} -- php bin/magento indexer:status",
+    )

@@ -25,8 +25,6 @@ from trivet.model import Environment
 from trivet.operations.integration import is_branch, local_integration, resolve_branch
 from trivet.release.project.variables import BUILD
 
-__all__ = ["Variable", "Variables", "variables_for", "variables_of_inventory"]
-
 
 class Variables(Protocol):
     """The variables of an environment.
@@ -63,7 +61,6 @@ def variables_for(name: str) -> Variables:
 
 
 def variables_of_inventory(environment: Environment) -> Variables:
-    """Return the variables of an already loaded inventory."""
     return _InventoryVariables(environment)
 
 

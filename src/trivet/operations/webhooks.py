@@ -3,19 +3,17 @@
 
 from __future__ import annotations
 
-from dataclasses import asdict, dataclass
-from typing import Any
+from dataclasses import dataclass
 
 from trivet.errors import InputError
 from trivet.operations.integration import local_integration, resolve_project
+from trivet.operations.serializable import Serializable
 from trivet.push.settings import CONVERGE_HINT, FILE, read_settings
 from trivet.push.webhook import PATH, SECRETS_DIRECTORY
 
-__all__ = ["Webhook", "webhook_of"]
-
 
 @dataclass(frozen=True, slots=True)
-class Webhook:
+class Webhook(Serializable):
     """A project's webhook and deploy key.
 
     Attributes:
@@ -29,10 +27,6 @@ class Webhook:
     address: str
     secret: str
     deploy_key: str
-
-    def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
-        return asdict(self)
 
 
 def webhook_of(name: str) -> Webhook:
