@@ -9,8 +9,8 @@ import typer
 from rich.table import Table
 
 from trivet.api import Grid
-from trivet.cli.arguments import Json
-from trivet.cli.output import output_for
+from trivet.cli.arguments import Json, Limit
+from trivet.cli.output import Output
 from trivet.model.labels import label
 from trivet.text import escape_controls, format_time
 
@@ -23,14 +23,14 @@ def list_activities(
         str,
         typer.Argument(metavar="[ENV]", help="ENV or PROJECT:BRANCH. Optional on the grid machine."),
     ] = "",
-    limit: Annotated[int, typer.Option(help="Maximum number to list.", min=1)] = 20,
+    limit: Limit = 20,
     json: Json = False,
 ) -> None:
     """List pushes, merges and other activities on the grid machine.
 
     Example: trivet activity list production
     """
-    output = output_for(json)
+    output = Output(json)
     activities = Grid().activities(environment, limit=limit)
     if json:
         output.data({"activities": activities})
@@ -56,6 +56,6 @@ def log(
     """
     text = Grid().activity_log(environment, name)
     if json:
-        output_for(json).data({"activity": name, "log": text.removesuffix("\n").split("\n")})
+        Output(json).data({"activity": name, "log": text.removesuffix("\n").split("\n")})
         return
     typer.echo(escape_controls(text), nl=False)

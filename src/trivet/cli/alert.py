@@ -7,9 +7,7 @@ import typer
 
 from trivet.api import Environment
 from trivet.cli.arguments import DefaultEnv, Json
-from trivet.cli.output import output_for
-
-FAILED = 1
+from trivet.cli.output import FAILED, Output
 
 
 def send_test_alert(env: DefaultEnv, json: Json = False) -> None:
@@ -19,11 +17,8 @@ def send_test_alert(env: DefaultEnv, json: Json = False) -> None:
 
     Example: trivet test alert production
     """
-    alerts, output = Environment.load(env).send_test_alert(), output_for(json)
-    if json:
-        output.data([item.to_dict() for item in alerts])
-    else:
-        for item in alerts:
-            output.print(": ".join(filter(None, (item.node, item.receiver, item.error or "accepted"))))
+    alerts = Environment.load(env).send_test_alert()
+    lines = (": ".join(filter(None, (item.node, item.receiver, item.error or "accepted"))) for item in alerts)
+    Output(json).data([item.to_dict() for item in alerts], lines)
     if any(item.error for item in alerts):
         raise typer.Exit(FAILED)

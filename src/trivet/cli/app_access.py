@@ -7,20 +7,14 @@ import sys
 from typing import Annotated
 
 import typer
-from rich.table import Table
 
 from trivet.api import Environment
 from trivet.api.types import LogLine
-from trivet.cli.arguments import DefaultEnvOrBranch, EnvOrBranch, Json
-from trivet.cli.output import Output, output_for
+from trivet.cli.arguments import ApplicationName, DefaultEnvOrBranch, EnvOrBranch, Json
+from trivet.cli.output import Output, table_of
 from trivet.text import escape_controls
 
 INCOMPLETE = 1
-
-ApplicationName = Annotated[
-    str, typer.Option("--application", metavar="NAME", help="Application, if there are several.")
-]
-NodeName = Annotated[str, typer.Option("--node", metavar="NODE", help="Default: the first reachable node.")]
 
 
 def ssh(
@@ -50,23 +44,16 @@ def relationships(env: DefaultEnvOrBranch, json: Json = False) -> None:
 
     Example: trivet relationships shop:feature/checkout
     """
-    environment = Environment.locate(env)
-    output = output_for(json)
-    services = environment.relationships()
-    if json:
-        output.data(services)
-        return
-    table = Table("relationship", "service", "scheme", "host", "port", "path", "user")
-    for name, item in services.items():
-        cells = [str(item[key] or "") for key in ("service", "scheme", "host", "port", "path", "username")]
-        table.add_row(name, *cells)
-    output.print(table)
+    services = Environment.locate(env).relationships()
+    keys = ("service", "scheme", "host", "port", "path", "username")
+    rows = ((name, *(str(item[key] or "") for key in keys)) for name, item in services.items())
+    Output(json).data(services, table_of(("relationship", "service", "scheme", "host", "port", "path", "user"), rows))
 
 
 def logs(
     env: EnvOrBranch,
     name: Annotated[str, typer.Argument(metavar="[NAME]", help="Log name. Omit it to list the logs.")] = "",
-    node: Annotated[str, typer.Option("--node", metavar="NODE", help="Only this node.")] = "",
+    node: Annotated[str, typer.Option(metavar="NODE", help="Only this node.")] = "",
     lines: Annotated[int, typer.Option("--lines", "-n", min=0, help="Number of lines per node.")] = 100,
     follow: Annotated[bool, typer.Option("--follow", "-f", help="Stream new lines.")] = False,
     json: Json = False,
@@ -78,13 +65,10 @@ def logs(
     Example: trivet logs production error --follow
     """
     environment = Environment.locate(env)
-    output = output_for(json)
+    output = Output(json)
     if not name:
         names = environment.log_names()
-        if json:
-            output.data({"logs": names})
-        else:
-            output.print("\n".join(names))
+        output.data({"logs": names}, "\n".join(names))
         return
     if follow:
         problems = environment.follow_logs(name, lambda line: _print_line(output, line), node=node, lines=lines)

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Annotated
 
 import typer
@@ -24,3 +25,12 @@ DefaultEnvOrBranch = Annotated[
 ]
 Json = Annotated[bool, typer.Option("--json", help="Print JSON.")]
 Yes = Annotated[bool, typer.Option("--yes", "-y", help="Do not prompt.")]
+PlanOnly = Annotated[bool, typer.Option("--plan", help="Only show the plan.")]
+ApplicationName = Annotated[
+    str, typer.Option("--application", metavar="NAME", help="Application, if there are several.")
+]
+NodeName = Annotated[str, typer.Option("--node", metavar="NODE", help="Default: the first reachable node.")]
+Relationship = Annotated[str, typer.Option("--relationship", "-r", metavar="NAME", help="Database relationship.")]
+Repository = Annotated[Path, typer.Argument(metavar="DIR", help="Repository root.")]
+Limit = Annotated[int, typer.Option(min=1, help="Maximum number to list.")]
+PageUrl = Annotated[str, typer.Argument(metavar="URL", help="URL, or path on the main domain.")]

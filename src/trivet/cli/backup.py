@@ -10,14 +10,13 @@ import typer
 from rich.table import Table
 
 from trivet.api import Environment
-from trivet.api.types import Backup, Event, Verification
+from trivet.api.types import Backup, Verification
 from trivet.cli.arguments import DefaultEnv, Env, Json, Yes
-from trivet.cli.output import Output, output_for
+from trivet.cli.output import MIB, Output, Parts
 from trivet.cli.progress import log_listener
 from trivet.errors import InputError
 
 DAMAGED = 1
-MIB = 2**20
 
 app = typer.Typer(
     no_args_is_help=True,
@@ -43,13 +42,15 @@ def create_backup(
     Example: trivet backup create production --keep before-the-sale
     """
     environment = Environment.load(env)
-    output = output_for(json)
-    backup = environment.backup(keep=keep, anywhere=anywhere, listener=lambda event: _print_progress(output, event))
-    if json:
-        output.data(backup.to_dict())
-        return
-    _print_backups(output, f"backup {backup.id} of {environment.name}", [backup])
-    output.print(f"next: trivet backup verify {env}")
+    output = Output(json)
+    backup = environment.backup(
+        keep=keep,
+        anywhere=anywhere,
+        listener=lambda event: output.event("progress", node=event["node"], text=f"{event['node']}: {event['text']}"),
+    )
+    output.data(backup.to_dict(), _format_backups(f"backup {backup.id} of {environment.name}", [backup]))
+    if not json:
+        output.print(f"next: trivet backup verify {env}")
 
 
 @app.command("list")
@@ -59,19 +60,17 @@ def list_backups(env: DefaultEnv, json: Json = False) -> None:
     Example: trivet backup list production
     """
     environment = Environment.load(env)
-    output = output_for(json)
+    output = Output(json)
     listing = environment.backups()
     if json:
         backups = [item.to_dict() for item in listing.backups]
         output.data({"backups": backups, "damaged": listing.damaged, "told": listing.told})
         return
-    for line in (
-        *(f"backup {name} cannot be restored: {reason}" for name, reason in listing.damaged.items()),
-        *listing.told,
-    ):
+    output.print(f"backup {name} cannot be restored: {reason}" for name, reason in listing.damaged.items())
+    for line in listing.told:
         output.print(line)
     if listing.backups:
-        _print_backups(output, f"backups of {environment.label}", listing.backups)
+        output.print(_format_backups(f"backups of {environment.label}", listing.backups))
     else:
         output.print(f"{environment.label} has no backups yet; next: trivet backup create {env}")
 
@@ -84,13 +83,9 @@ def stop_backup(env: Env, json: Json = False) -> None:
 
     Example: trivet backup stop production
     """
-    environment = Environment.load(env)
-    output = output_for(json)
-    stopped = environment.stop_backup()
-    if json:
-        output.data({"stopped": stopped})
-    else:
-        output.print(f"stopped the backup on {', '.join(stopped)}" if stopped else "no backup is running")
+    stopped = Environment.load(env).stop_backup()
+    text = f"stopped the backup on {', '.join(stopped)}" if stopped else "no backup is running"
+    Output(json).data({"stopped": stopped}, text)
 
 
 @app.command("verify")
@@ -111,7 +106,7 @@ def verify(
     Example: trivet backup verify production
     """
     environment = Environment.load(env)
-    output = output_for(json)
+    output = Output(json)
     if due and id:
         raise InputError("--due selects the backup itself: omit the ID")
     listener = log_listener(output, "progress")
@@ -123,16 +118,8 @@ def verify(
             output.print("the newest backup was already checked")
         return
     backup, verification = result
-    if json:
-        output.data({"backup": backup.id, **_verification_to_dict(verification)})
-    else:
-        output.print(
-            f"backup {backup.id}: {_verification_label(verification)}, restored in {verification.seconds:.0f} s"
-        )
-        if verification.page:
-            output.print(f"  application check: {verification.page}")
-        for problem in verification.problems:
-            output.print(f"  {problem}")
+    values = {key: getattr(verification, key) for key in ("good", "seconds", "problems", "page", "at")}
+    output.data({"backup": backup.id, **values}, _format_verification(backup, verification))
     if not verification.good:
         raise typer.Exit(DAMAGED)
 
@@ -149,19 +136,13 @@ def forget_backups(
     Example: trivet backup forget production 20261130-020000
     """
     environment = Environment.load(env)
-    output = output_for(json)
-    if json and not yes:
-        raise InputError("--json disables prompts: add --yes")
-    if not yes:
-        typer.confirm(f"Permanently delete the backups {', '.join(id)} of {environment.name}?", abort=True)
+    output = Output(json)
+    output.confirm(f"Permanently delete the backups {', '.join(id)} of {environment.name}?", yes)
     deleted = environment.delete_backups(id)
-    if json:
-        output.data({"forgotten": deleted})
-    else:
-        output.print(f"deleted: {', '.join(deleted)}")
+    output.data({"forgotten": deleted}, f"deleted: {', '.join(deleted)}")
 
 
-def _print_backups(output: Output, title: str, backups: list[Backup]) -> None:
+def _format_backups(title: str, backups: list[Backup]) -> Parts:
     table = Table("id", "created", "node", "database", "files", "new data", "verified", "name", title=title)
     for item in backups:
         table.add_row(
@@ -174,7 +155,7 @@ def _print_backups(output: Output, title: str, backups: list[Backup]) -> None:
             f"{_verification_label(item.proof)}, {item.proof.seconds:.0f} s" if item.proof else "not yet",
             item.keep,
         )
-    output.print(table)
+    yield table
 
 
 def _format_time(seconds: float) -> str:
@@ -186,15 +167,9 @@ def _verification_label(verification: Verification) -> str:
     return "good" if verification.good else "damaged"
 
 
-def _verification_to_dict(verification: Verification) -> dict[str, object]:
-    return {
-        "good": verification.good,
-        "seconds": verification.seconds,
-        "problems": list(verification.problems),
-        "page": verification.page,
-        "at": verification.at,
-    }
-
-
-def _print_progress(output: Output, event: Event) -> None:
-    output.event("progress", node=event["node"], text=f"{event['node']}: {event['text']}")
+def _format_verification(backup: Backup, verification: Verification) -> Parts:
+    yield f"backup {backup.id}: {_verification_label(verification)}, restored in {verification.seconds:.0f} s"
+    if verification.page:
+        yield f"  application check: {verification.page}"
+    for problem in verification.problems:
+        yield f"  {problem}"

@@ -11,22 +11,21 @@ import typer
 
 from trivet.api import (
     BuildSettings,
-    Release,
     build_release,
     check_project,
     clear_build_cache,
     prepare_for_builds,
     tree_of_directory,
 )
-from trivet.cli.arguments import Json
-from trivet.cli.output import Output, output_for
+from trivet.cli.arguments import Json, Repository
+from trivet.cli.output import Output
 from trivet.cli.project import format_project
 from trivet.errors import InputError
 from trivet.text import escape_controls
 
 
 def build(
-    directory: Annotated[Path, typer.Argument(metavar="DIR", help="Repository root.")] = Path(),
+    directory: Repository = Path(),
     application: Annotated[str | None, typer.Option(metavar="NAME", help="Application, if there are several.")] = None,
     project: Annotated[
         str, typer.Option(metavar="NAME", help="MAGENTO_CLOUD_PROJECT. Builds of a project share a cache.")
@@ -63,16 +62,13 @@ def build(
 
       COMPOSER_AUTH="$(cat auth.json)" trivet release build ~/shop --secret COMPOSER_AUTH --json
     """
-    output = output_for(json)
+    output = Output(json)
     if prepare:
         prepare_for_builds(lambda line: output.event("prepare", text=line))
         return
     checked = check_project(directory)
     if not checked.ok:
-        if json:
-            output.data(checked.to_dict())
-        else:
-            output.print(format_project(checked))
+        output.data(checked.to_dict(), format_project(checked))
         raise typer.Exit(2)
     settings = BuildSettings(
         project=project,
@@ -91,7 +87,11 @@ def build(
         settings=settings,
         output=lambda line: _print_log_line(output, line),
     )
-    _print_release(output, release)
+    archive = f"archive of {release.size_bytes} bytes in {release.directory}"
+    output.data(
+        {**release.manifest, "directory": str(release.directory)},
+        f"release {release.name}: {release.manifest['files']} files, {archive}",
+    )
 
 
 def _print_log_line(output: Output, line: str) -> None:
@@ -99,14 +99,6 @@ def _print_log_line(output: Output, line: str) -> None:
         output.event("log", text=line)
     else:
         typer.echo(escape_controls(line), err=True)
-
-
-def _print_release(output: Output, release: Release) -> None:
-    if output.json:
-        output.data({**release.manifest, "directory": str(release.directory)})
-        return
-    files, size = release.manifest["files"], release.size_bytes
-    output.print(f"release {release.name}: {files} files, archive of {size} bytes in {release.directory}")
 
 
 def _parse_variables(assignments: list[str]) -> dict[str, str]:

@@ -7,14 +7,12 @@ from datetime import UTC, datetime, timedelta
 from typing import Annotated
 
 import typer
-from rich.table import Table
 
 from trivet.api import Environment
-from trivet.api.types import NodeCache
-from trivet.cli.arguments import DefaultEnv, Env, Json
-from trivet.cli.output import output_for
+from trivet.api.types import CacheExplanation, NodeCache
+from trivet.cli.arguments import DefaultEnv, Env, Json, PageUrl
+from trivet.cli.output import FAILED, Output, Parts, table_of
 
-FAILED = 1
 MAX_SHOWN_TAGS = 40
 
 app = typer.Typer(no_args_is_help=True, help="Inspect and purge the page cache.")
@@ -29,22 +27,20 @@ def status(env: DefaultEnv, json: Json = False) -> None:
 
     Example: trivet cache status production
     """
-    environment, output = Environment.load(env), output_for(json)
+    environment = Environment.load(env)
     caches = environment.cache.status()
-    inactive = [item for item in caches if not item.keeps]
-    if json:
-        output.data([item.to_dict() for item in caches])
-    else:
-        table = Table("node", "hit rate", "hits", "misses", "passes", "objects", "MiB", "evicted", "purges", box=None)
-        for item in caches:
-            table.add_row(item.node, *([] if item.error else _statistics_cells(item)))
-        output.print(table)
-        for item in inactive:
-            output.print(
-                f"{item.error or f'{item.node} is not caching pages'}; next: trivet status {environment.label}"
-            )
-    if inactive:
+    Output(json).data([item.to_dict() for item in caches], _format_status(caches, environment.label))
+    if not all(item.keeps for item in caches):
         raise typer.Exit(FAILED)
+
+
+def _format_status(caches: tuple[NodeCache, ...], env: str) -> Parts:
+    rows = ((item.node, *([] if item.error else _statistics_cells(item))) for item in caches)
+    columns = ("node", "hit rate", "hits", "misses", "passes", "objects", "MiB", "evicted", "purges")
+    yield table_of(columns, rows, box=None)
+    for item in caches:
+        if not item.keeps:
+            yield f"{item.error or f'{item.node} is not caching pages'}; next: trivet status {env}"
 
 
 def _statistics_cells(item: NodeCache) -> list[str]:
@@ -61,7 +57,7 @@ def purge(
     ] = None,
     tag: Annotated[
         list[str] | None,
-        typer.Option("--tag", metavar="TAG", help="Purge pages with this tag. Repeatable."),
+        typer.Option(metavar="TAG", help="Purge pages with this tag. Repeatable."),
     ] = None,
     everything: Annotated[bool, typer.Option("--all", help="Purge all pages.")] = False,
     json: Json = False,
@@ -74,18 +70,15 @@ def purge(
     Example: trivet cache purge production /sale.html --tag cat_p_42
     """
     purged = Environment.load(env).cache.purge(tags=tag or (), urls=urls or (), everything=everything, force=force)
-    output = output_for(json)
-    if json:
-        output.data({"purged": purged})
-        return
-    for node, is_purged in purged.items():
-        output.print(f"{node}: {'purged' if is_purged else 'unreachable; it will apply the purge when it is back'}")
+    pending = "unreachable; it will apply the purge when it is back"
+    lines = (f"{node}: {'purged' if is_purged else pending}" for node, is_purged in purged.items())
+    Output(json).data({"purged": purged}, lines)
 
 
 @app.command("why")
 def why(
     env: Env,
-    url: Annotated[str, typer.Argument(metavar="URL", help="URL, or path on the main domain.")],
+    url: PageUrl,
     json: Json = False,
 ) -> None:
     """Explain whether a page is cached for guests, and what purges it.
@@ -94,15 +87,16 @@ def why(
 
     Example: trivet cache why production /sale.html
     """
-    page, output = Environment.load(env).cache.explain(url), output_for(json)
-    if json:
-        output.data(page.to_dict())
-        return
-    output.print(f"{page.url} is {'cached' if page.kept else 'not cached'}: {page.rule}")
+    page = Environment.load(env).cache.explain(url)
+    Output(json).data(page.to_dict(), _format_page(page))
+
+
+def _format_page(page: CacheExplanation) -> Parts:
+    yield f"{page.url} is {'cached' if page.kept else 'not cached'}: {page.rule}"
     for copy in page.copies:
         cached_at = "just now" if page.fetched else f"{datetime.fromtimestamp(copy.made, UTC):%Y-%m-%d %H:%M:%S} UTC"
-        output.print(f"{copy.node}: cached {cached_at}, expires in {timedelta(seconds=round(copy.left_seconds))}")
+        yield f"{copy.node}: cached {cached_at}, expires in {timedelta(seconds=round(copy.left_seconds))}"
     if page.kept:
         more = f" and {len(page.tags) - MAX_SHOWN_TAGS} more (--json)" if len(page.tags) > MAX_SHOWN_TAGS else ""
         tags = f", or the tags {' '.join(page.tags[:MAX_SHOWN_TAGS])}{more}" if page.tags else ""
-        output.print(f"purged by: a deploy, its URL{tags}")
+        yield f"purged by: a deploy, its URL{tags}"

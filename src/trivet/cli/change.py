@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet node``: the commands that start a rollout."""
+"""``trivet node``, which starts a rollout, and the steps that it shares with deploys and scaling."""
 
 from __future__ import annotations
 
 import signal
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
+from dataclasses import dataclass
 from types import FrameType
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated, TypeVar
 
 import typer
 from rich.table import Table
@@ -15,18 +16,60 @@ from rich.table import Table
 from trivet.api import Environment
 from trivet.api._cli import raise_if_refused
 from trivet.api.types import Change, ChangeKind, Plan, Refusal, RotationReport, Rotations, StopRequest
-from trivet.cli.arguments import DefaultEnv, Json, Yes
-from trivet.cli.output import Output, output_for
+from trivet.cli.arguments import DefaultEnv, Json, PlanOnly, Yes
+from trivet.cli.output import Output, Parts, table_of
 from trivet.cli.probe import NO_PROBE, ProbeOptions, ProbeRate, ProbeWorkload, run_with_probe
-from trivet.cli.progress import print_event
 from trivet.errors import InputError
 from trivet.model.labels import label
 from trivet.signals import termination_signals
 
-PlanOnly = Annotated[bool, typer.Option("--plan", help="Only show the plan.")]
+if TYPE_CHECKING:
+    from trivet.api.types import DeployPlan, ScalePlan
+
 NodeNames = Annotated[list[str] | None, typer.Option("--node", metavar="NAME", help="Only this node. Repeatable.")]
 
 REFUSED = 2
+
+Result = TypeVar("Result")
+
+
+@dataclass(frozen=True, slots=True)
+class ChangeCommand:
+    """One run of a command that changes an environment."""
+
+    environment: Environment
+    output: Output
+    probe: ProbeOptions = NO_PROBE
+    plan_only: bool = False
+    yes: bool = False
+
+    def check_prompt(self) -> None:
+        self.output.check_prompt(self.plan_only or self.yes, "--plan")
+
+    def confirm(self, plan: Plan | DeployPlan | ScalePlan, text: Parts) -> None:
+        """Show the plan and prompt, or exit for ``--plan``. A refused plan fails before the probe places any order."""
+        if self.plan_only or not self.yes:
+            self.output.data(plan.to_dict(), text)
+        if self.plan_only:
+            raise typer.Exit(REFUSED if plan.refusals else 0)
+        raise_if_refused(plan)
+        self.ask("Proceed?")
+
+    def ask(self, question: str) -> None:
+        """Prompt unless ``--yes`` is set, with a warning if the probe will place orders."""
+        self.output.confirm(self.probe.with_order_warning(self.environment, question), self.yes)
+
+    def run(
+        self, work: Callable[..., Result], show: Callable[[Output, Result], None], *, after_step: bool = True
+    ) -> None:
+        """Call ``work(listener=, stop=)`` under ``stop_on_signals``, and print its result with ``show``."""
+        with stop_on_signals(self.output, after_step=after_step) as stop:
+            run_with_probe(
+                self.environment, self.output, self.probe, lambda inner: work(listener=inner, stop=stop), show=show
+            )
+
+    def run_rollout(self, rotations: Rotations, work: Callable[[Rotations], RotationReport]) -> None:
+        self.run(lambda listener, stop: work(rotations.bound(listener, stop)), show_times, after_step=False)
 
 
 def upscale(
@@ -48,10 +91,9 @@ def upscale(
     Example: trivet upscale production --size 12 --plan
     """
     environment = Environment.load(env)
-    probe_options = ProbeOptions(probe, contract)
+    command = ChangeCommand(environment, Output(json), ProbeOptions(probe, contract), plan, yes)
     with environment.rotations() as rotations:
-        change = Change.resize(environment.description, size)
-        confirm_and_run(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
+        _roll_out(command, rotations, Change.resize(environment.description, size))
 
 
 def restart(
@@ -72,14 +114,13 @@ def restart(
     Example: trivet node restart production --node production-2 --reboot
     """
     environment = Environment.load(env)
-    probe_options = ProbeOptions(probe, contract)
+    command = ChangeCommand(environment, Output(json), ProbeOptions(probe, contract), plan, yes)
     with environment.rotations() as rotations:
         names = tuple(node or ()) or (tuple(item.name for item in environment.description.nodes) if every else ())
         names = names or rotations.pending_restart()
         if not names:
             raise InputError(f"no node of {environment.name} has a pending restart", f"trivet node restart {env} --all")
-        change = Change(ChangeKind.RESTART, names, reboot=reboot)
-        confirm_and_run(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
+        _roll_out(command, rotations, Change(ChangeKind.RESTART, names, reboot=reboot))
 
 
 def patch(
@@ -99,10 +140,9 @@ def patch(
     """
     environment = Environment.load(env)
     names = tuple(node or ()) or tuple(item.name for item in environment.description.nodes)
-    probe_options = ProbeOptions(probe, contract)
+    command = ChangeCommand(environment, Output(json), ProbeOptions(probe, contract), plan, yes)
     with environment.rotations() as rotations:
-        change = Change(ChangeKind.PATCH, names)
-        confirm_and_run(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
+        _roll_out(command, rotations, Change(ChangeKind.PATCH, names))
 
 
 def upgrade(
@@ -122,18 +162,17 @@ def upgrade(
     Example: trivet node upgrade production --release trixie --plan
     """
     environment = Environment.load(env)
-    probe_options = ProbeOptions(probe, contract)
+    command = ChangeCommand(environment, Output(json), ProbeOptions(probe, contract), plan, yes)
     with environment.rotations() as rotations:
         names = rotations.behind(release)
         if not names:
             raise InputError(f"every node of {environment.name} already runs Debian {release}", f"trivet status {env}")
-        change = Change(ChangeKind.UPGRADE, names, release=release)
-        confirm_and_run(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
+        _roll_out(command, rotations, Change(ChangeKind.UPGRADE, names, release=release))
 
 
 def replace(
     env: DefaultEnv,
-    node: Annotated[str, typer.Option("--node", metavar="NAME", help="Node to replace.")],
+    node: Annotated[str, typer.Option(metavar="NAME", help="Node to replace.")],
     plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
@@ -148,57 +187,17 @@ def replace(
     Example: trivet node replace production --node production-2
     """
     environment = Environment.load(env)
-    probe_options = ProbeOptions(probe, contract)
+    command = ChangeCommand(environment, Output(json), ProbeOptions(probe, contract), plan, yes)
     with environment.rotations() as rotations:
-        change = Change(ChangeKind.REPLACE, (node,))
-        confirm_and_run(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
+        _roll_out(command, rotations, Change(ChangeKind.REPLACE, (node,)))
 
 
-def confirm_and_run(
-    environment: Environment,
-    rotations: Rotations,
-    change: Change,
-    output: Output,
-    *,
-    plan: bool,
-    yes: bool,
-    probe: ProbeOptions,
-) -> None:
-    """Show the plan, prompt, and run the rollout. A refused plan fails before the probe places any order.
-
-    ``rotations`` must be open, so that all steps share its SSH connections.
-    """
-    if output.json and not (plan or yes):
-        raise InputError("--json disables prompts: add --yes, or --plan to preview")
-    rollout_plan = rotations.plan(change)
-    if plan or not yes:
-        show_plan(output, rollout_plan)
-    if plan:
-        raise typer.Exit(REFUSED if rollout_plan.refusals else 0)
-    raise_if_refused(rollout_plan)
-    if not yes:
-        typer.confirm(probe.with_order_warning(environment, "Proceed?"), abort=True)
-    with stop_on_signals(output) as stop:
-        run_rollout(environment, output, rotations, lambda bound: bound.apply(change, rollout_plan), stop, probe)
-
-
-def run_rollout(
-    environment: Environment,
-    output: Output,
-    rotations: Rotations,
-    work: Callable[[Rotations], RotationReport],
-    stop: StopRequest,
-    probe: ProbeOptions = NO_PROBE,
-) -> None:
-    """Run a rollout action, with the probe if requested, and print the step times."""
-    run_with_probe(
-        environment,
-        output,
-        probe,
-        lambda listener: work(rotations.bound(listener, stop)),
-        listener=lambda event: print_event(output, event),
-        show=show_times,
-    )
+def _roll_out(command: ChangeCommand, rotations: Rotations, change: Change) -> None:
+    """Plan, confirm and run a rollout. ``rotations`` must be open, so that all steps share its SSH connections."""
+    command.check_prompt()
+    plan = rotations.plan(change)
+    command.confirm(plan, _format_plan(plan))
+    command.run_rollout(rotations, lambda bound: bound.apply(change, plan))
 
 
 @contextmanager
@@ -235,28 +234,30 @@ def stop_on_signals(output: Output, *, after_step: bool = False) -> Iterator[Sto
             signal.signal(number, handler)
 
 
-def show_plan(output: Output, plan: Plan) -> None:
-    if output.json:
-        output.data(plan.to_dict())
-        return
-    output.print(f"{plan.environment}: {plan.change.purpose}, one node at a time{_format_estimate(plan.seconds)}:")
+def _format_plan(plan: Plan) -> Parts:
+    yield f"{plan.environment}: {plan.change.purpose}, one node at a time{_format_estimate(plan.seconds)}:"
     for number, node in enumerate(plan.nodes, 1):
-        output.print(f"  {number}. {node.name} ({node.reason}){_format_estimate(plan.node_seconds)}")
+        yield f"  {number}. {node.name} ({node.reason}){_format_estimate(plan.node_seconds)}"
         for action in node.actions:
-            output.print(f"       {action}")
-    output.print("each node:")
+            yield f"       {action}"
+    yield "each node:"
     for step in plan.steps:
-        output.print(f"  {label(step):<16} {plan.what_happens(step)}{_format_estimate(plan.expected.get(step.value))}")
+        yield f"  {label(step):<16} {plan.what_happens(step)}{_format_estimate(plan.expected.get(step.value))}"
     for warning in plan.warnings:
-        output.print(f"note: {warning}")
-    show_refusals(output, plan.refusals)
+        yield f"note: {warning}"
+    yield from format_refusals(plan.refusals)
 
 
-def show_refusals(output: Output, refusals: tuple[Refusal, ...]) -> None:
+def format_refusals(refusals: tuple[Refusal, ...]) -> Parts:
     for refusal in refusals:
-        output.print(f"refused: {refusal.reason}")
+        yield f"refused: {refusal.reason}"
         if refusal.next_command:
-            output.print(f"  next: {refusal.next_command}")
+            yield f"  next: {refusal.next_command}"
+
+
+def steps_table(steps: Mapping[str, float], title: str | None = None) -> Table:
+    rows = ((label(step), f"{seconds:.1f}") for step, seconds in steps.items())
+    return table_of(("step", "seconds"), rows, title=title)
 
 
 def _format_estimate(seconds: float | None) -> str:

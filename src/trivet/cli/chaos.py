@@ -30,11 +30,10 @@ from trivet.api._cli import (
 )
 from trivet.api.types import Event
 from trivet.cli.arguments import Json, Yes
-from trivet.cli.output import Output, output_for
+from trivet.cli.output import FAILED, Output
 from trivet.cli.probe import ProbeWorkload
-from trivet.errors import ChaosStopped, InputError
-
-FAILED = 1
+from trivet.cli.progress import event_listener
+from trivet.errors import ChaosStopped
 
 
 def chaos(
@@ -63,16 +62,15 @@ def chaos(
 
     Example: trivet test chaos lab kill-nginx --yes
     """
-    output = output_for(json)
+    output = Output(json)
     selected = chaos_scenarios(scenarios or ())
     environment = Environment.load(lab).description
     require_lab(environment)
     if show:
         show_scenarios(output, selected)
         return
+    output.check_prompt(yes, "--list")
     if not yes:
-        if json:
-            raise InputError("--json disables prompts: add --yes, or --list to preview")
         show_scenarios(output, selected)
         typer.confirm(f"Inject these faults into the lab {lab}?", abort=True)
     with _stop_on_signals(lab):
@@ -82,7 +80,7 @@ def chaos(
             rate=rate,
             contract=contract,
             output=output_file,
-            listener=lambda event: print_event(output, event),
+            listener=event_listener(output, format_event),
         )
     if json:
         output.event("table", json=str(report.json), markdown=str(report.markdown))
@@ -128,18 +126,11 @@ def show_scenarios(output: Output, scenarios: Sequence[Scenario]) -> None:
     output.print(table)
 
 
-def print_event(output: Output, event: Event) -> None:
-    if output.json:
-        values = event.to_dict()
-        output.event(values.pop("event"), **values)
-    else:
-        output.event(event.kind, text=format_event(event))
-
-
 def format_event(event: Event) -> str:
     match event:
         case ScenarioFinished():
-            return f"  {format_result(event.row)}"
+            values = list(zip(COLUMNS, cells(event.row), strict=True))
+            return "  " + "; ".join(f"{name} {value}" for name, value in values[1:])
         case ScenarioStarted():
             return f"{event.place} {event.scenario}: {event.sentence}"
         case Injecting():
@@ -149,11 +140,6 @@ def format_event(event: Event) -> str:
         case ManualRepair() | SuiteMessage():
             return f"  {event.text}"
     return event.kind
-
-
-def format_result(row: ScenarioResult) -> str:
-    values = dict(zip(COLUMNS, cells(row), strict=True))
-    return "; ".join(f"{name} {values[name]}" for name in COLUMNS[1:])
 
 
 def results_table(rows: Sequence[ScenarioResult]) -> Table:

@@ -88,7 +88,7 @@ COMMANDS = {
         "Add and remove web nodes.",
         scale_out="scale.scale_out",
         scale_in="scale.scale_in",
-        autoscale="autoscale.autoscale",
+        autoscale="scale.autoscale",
     ),
     "rollout": Command(CLUSTER, "rollout.app"),
     "status": Command(MONITORING, "status.status"),
@@ -107,8 +107,8 @@ COMMANDS = {
     "lock": _group(
         MAINTENANCE,
         "Run a program under the environment's lease, or remove stale flags.",
-        run="exclusive.exclusive",
-        clean="clean.clean",
+        run="lock.exclusive",
+        clean="lock.clean",
     ),
     "test": _group(
         MAINTENANCE,

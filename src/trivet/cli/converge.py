@@ -13,7 +13,7 @@ from rich.text import Text
 
 from trivet.api import Environment, PlaybookEvent
 from trivet.cli.arguments import DefaultEnv, Json
-from trivet.cli.output import Output, output_for
+from trivet.cli.output import Output
 from trivet.errors import InputError
 
 
@@ -21,7 +21,7 @@ def converge(
     env: DefaultEnv,
     limit: Annotated[
         list[str] | None,
-        typer.Option("--limit", metavar="NODE", help="Only this node. Repeatable."),
+        typer.Option(metavar="NODE", help="Only this node. Repeatable."),
     ] = None,
     check: Annotated[bool, typer.Option("--check", help="Only report what would change.")] = False,
     diff: Annotated[bool, typer.Option("--diff", help="Show changed lines.")] = False,
@@ -29,11 +29,11 @@ def converge(
     json: Json = False,
     tags: Annotated[
         list[str] | None,
-        typer.Option("--tags", metavar="ROLE,…", help="Only these roles, such as haproxy,nginx."),
+        typer.Option(metavar="ROLE,…", help="Only these roles, such as haproxy,nginx."),
     ] = None,
     regenerate_secret: Annotated[
         list[str] | None,
-        typer.Option("--regenerate-secret", metavar="NAME", help="Replace a lost secret that the nodes use."),
+        typer.Option(metavar="NAME", help="Replace a lost secret that the nodes use."),
     ] = None,
 ) -> None:
     """Install and configure the nodes from the inventory.
@@ -43,7 +43,7 @@ def converge(
 
     Example: trivet converge production --check --diff
     """
-    output = output_for(json)
+    output = Output(json)
     if verbose and json:
         raise InputError("--json and --verbose are mutually exclusive")
     environment = Environment.load(env)
@@ -71,7 +71,6 @@ def converge_environment(
     tags: Sequence[str] = (),
     regenerate_secrets: Sequence[str] = (),
 ) -> None:
-    """Converge an environment and print its progress."""
     started = time.monotonic()
     progress = RoleProgress(output, check=check, diff=diff, tasks=not verbose)
     result = environment.converge(

@@ -3,18 +3,15 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Any
 
 import typer
-from rich.table import Table
 
 from trivet.api import Environment
 from trivet.cli.arguments import DefaultEnvOrBranch, EnvOrBranch, Json
-from trivet.cli.output import output_for
+from trivet.cli.output import FAILED, Output, Parts, table_of
 from trivet.text import format_time
 from trivet.user_input import parse_duration
-
-FAILED = 1
 
 app = typer.Typer(no_args_is_help=True, help="List, run, pause and resume the application's crons.")
 
@@ -26,18 +23,14 @@ def list_crons(env: DefaultEnvOrBranch, json: Json = False) -> None:
     Example: trivet cron list production
     """
     environment = Environment.locate(env)
-    output = output_for(json)
     status = environment.crons.list()
-    if json:
-        output.data(status)
-        return
-    table = Table("cron", "next", "command", title=f"crons of {environment.name}")
-    for item in status["crons"]:
-        table.add_row(item["name"], _format_time(item["next"]), item["command"])
-    output.print(table)
-    output.print(
-        f"run by {status['node'] or 'no node yet'}" + (f"; paused by {status['paused']}" if status["paused"] else "")
-    )
+    Output(json).data(status, _format_crons(environment.name, status))
+
+
+def _format_crons(name: str, status: dict[str, Any]) -> Parts:
+    rows = ((item["name"], _format_time(item["next"]), item["command"]) for item in status["crons"])
+    yield table_of(("cron", "next", "command"), rows, title=f"crons of {name}")
+    yield f"run by {status['node'] or 'no node yet'}" + (f"; paused by {status['paused']}" if status["paused"] else "")
 
 
 def _format_time(at: float | None) -> str:
@@ -57,12 +50,11 @@ def run(
     Example: trivet cron run production NAME
     """
     environment = Environment.locate(env)
-    output = output_for(json)
+    output = Output(json)
     code = environment.crons.run(
         name, listener=lambda line: output.event("line", text=f"{line['node']}: {line['text']}")
     )
-    if json:
-        output.data({"event": "done", "cron": name, "code": code})
+    output.data({"event": "done", "cron": name, "code": code})
     if code != 0:
         if not json:
             output.event("failed", text=f"{name} exited with code {code}")
@@ -82,7 +74,7 @@ def pause(
 
     Example: trivet cron pause production --for 2h
     """
-    output, seconds = output_for(json), parse_duration(length)
+    output, seconds = Output(json), parse_duration(length)
     result = Environment.locate(env).crons.pause(seconds, stop=stop)
     if json:
         output.data(result)
@@ -99,9 +91,5 @@ def resume(env: DefaultEnvOrBranch, json: Json = False) -> None:
 
     Example: trivet cron resume production
     """
-    output = output_for(json)
     was_paused = Environment.locate(env).crons.resume()
-    if json:
-        output.data({"resumed": was_paused})
-    else:
-        output.print("crons are resumed" if was_paused else "crons were not paused")
+    Output(json).data({"resumed": was_paused}, "crons are resumed" if was_paused else "crons were not paused")

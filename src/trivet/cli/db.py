@@ -14,18 +14,14 @@ import typer
 from trivet.api import Database, Environment
 from trivet.api._cli import describe_removed, is_production
 from trivet.api.types import Event, Transferred
-from trivet.cli.app_access import ApplicationName, NodeName
-from trivet.cli.arguments import EnvOrBranch, Json, Yes
-from trivet.cli.output import Output, output_for
+from trivet.cli.arguments import ApplicationName, EnvOrBranch, Json, NodeName, Relationship, Yes
+from trivet.cli.output import MIB, Output
 from trivet.cli.progress import format_event
 from trivet.errors import InputError
 
-MIB = 1024 * 1024
 PROGRESS_INTERVAL_SECONDS = 5.0
 
 app = typer.Typer(no_args_is_help=True, help="Query, dump and load the application's database.")
-
-Relationship = Annotated[str, typer.Option("--relationship", "-r", metavar="NAME", help="Database relationship.")]
 
 
 @app.command("sql")
@@ -52,10 +48,10 @@ def dump(
         typer.Option("--file", "-f", metavar="FILE", help="Output file; `-` is stdout, *.gz is compressed."),
     ] = None,
     table: Annotated[
-        list[str] | None, typer.Option("--table", metavar="NAME", help="Only this table or pattern. Repeatable.")
+        list[str] | None, typer.Option(metavar="NAME", help="Only this table or pattern. Repeatable.")
     ] = None,
     exclude_table: Annotated[
-        list[str] | None, typer.Option("--exclude-table", metavar="NAME", help="Skip this table. Repeatable.")
+        list[str] | None, typer.Option(metavar="NAME", help="Skip this table. Repeatable.")
     ] = None,
     schema_only: Annotated[bool, typer.Option("--schema-only", help="Omit the rows.")] = False,
     packed: Annotated[bool, typer.Option("--gzip", "-z", help="Always compress.")] = False,
@@ -69,7 +65,7 @@ def dump(
     Example: trivet db dump production --exclude-table 'report_*' --file shop.sql.gz
     """
     environment = Environment.locate(env)
-    output = output_for(json)
+    output = Output(json)
     label = environment.label.replace(":", "-")
     target = file or Path(f"{label}-{relationship}-{time.strftime('%Y%m%d-%H%M%S')}.sql.gz")
     to_file = str(target) != "-"
@@ -81,13 +77,9 @@ def dump(
         compress=packed,
         listener=_Progress(output, {"dump": "MiB of SQL"} if to_file else {}),
     )
-    if not to_file:
-        return
-    size = target.stat().st_size
-    if json:
-        output.data({"file": str(target), "bytes": size})
-    else:
-        output.print(f"{target}: {size / MIB:.1f} MiB")
+    if to_file:
+        size = target.stat().st_size
+        output.data({"file": str(target), "bytes": size}, f"{target}: {size / MIB:.1f} MiB")
 
 
 @app.command("load")
@@ -112,7 +104,7 @@ def load(
     Example: trivet db load staging shop.sql.gz --replace
     """
     environment = Environment.locate(env)
-    output = output_for(json)
+    output = Output(json)
     from_file = str(file) != "-"
     if from_file and not file.is_file():
         raise InputError(f"{file} is not a file")
@@ -172,7 +164,7 @@ def previous(
     """
     if restore and remove:
         raise InputError("--restore and --remove are mutually exclusive")
-    environment, output = Environment.locate(env), output_for(json)
+    environment, output = Environment.locate(env), Output(json)
     database = Database(environment, relationship, application=application)
     if restore or remove:
         action = f"{'restore' if restore else 'remove'} the previous database of {environment.name}"

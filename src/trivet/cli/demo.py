@@ -18,17 +18,15 @@ from trivet.cli.arguments import Json
 from trivet.cli.converge import converge_environment
 from trivet.cli.demo_steps import deploy_shop, find_sustainable_rate, resize, wait_healthy
 from trivet.cli.main import report_errors
-from trivet.cli.output import output_for
+from trivet.cli.output import FAILED, Output
 from trivet.containers.machine import CACHE_DIRECTORY
 from trivet.errors import InputError
 from trivet.machines.lab import Lab
 from trivet.operations.demo_project import copy_demo_shop
 from trivet.paths import inventories_directory
-from trivet.results import ResultKind
-from trivet.results import save_results as leave_result
+from trivet.results import ResultKind, save_results
 
 RATE = 35.0
-FAILED = 1
 START_TIME_VARIABLE = "TRIVET_DEMO_BEGAN"
 """Start time of bin/demo in epoch seconds. The script sets up the Python environment before it runs this module."""
 
@@ -65,7 +63,7 @@ def demo(
         raise InputError("--project and --integration are mutually exclusive")
     if not rate > 0:
         raise InputError(f"--rate must be above 0, not {rate:g}")
-    output = output_for(json)
+    output = Output(json)
     if project and not down:
         source = context.get_parameter_source("rate")
         rate = demo_project.RATE if source is None or source.name == "DEFAULT" else rate
@@ -74,15 +72,13 @@ def demo(
         )
     warm = CACHE_DIRECTORY.exists()
     started = float(os.environ.get(START_TIME_VARIABLE) or time.time())
-    with output.task("lab") as progress:
-        Lab(name).down(progress)
-        if down:
-            return
+    Lab(name).down(output.task("lab"))
+    if down:
+        return
     if integration:
         raise typer.Exit(0 if demo_integration.run(name, rate, output).ok else FAILED)
-    with output.task("lab") as progress:
-        like = load_environment(str(inventories_directory() / "production"))
-        release = Lab(name).up(like, release=release, progress=progress).release
+    like = load_environment(str(inventories_directory() / "production"))
+    release = Lab(name).up(like, release=release, progress=output.task("lab")).release
     lab_created = time.time()
     environment = load_environment(name)
     converge_environment(Environment(environment), output)
@@ -106,7 +102,7 @@ def demo(
         "deploy_failed": deployed.total.failures,
         "warm": warm,
     }
-    leave_result(ResultKind.DEMO, {**timings, **summarize_probe(report)})
+    save_results(ResultKind.DEMO, {**timings, **summarize_probe(report)})
     if not json:
         output.print("shop: " + "  ".join(Lab(name).status().urls))
         output.print(f"status: bin/trivet status {name}    remove it: bin/demo --down")
@@ -114,7 +110,6 @@ def demo(
 
 
 def main() -> None:
-    """Entry point of bin/demo."""
     with report_errors():
         app(prog_name="bin/demo")
 

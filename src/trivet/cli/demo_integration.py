@@ -34,8 +34,7 @@ def run(name: str, rate: float, output: Output) -> ProbeReport:
 
     Return the report of the probe, which sends ``rate`` requests per second during the last merge.
     """
-    with output.task("lab") as progress:
-        Lab(name).up(load_environment("integration"), grid=1, integration=True, progress=progress)
+    Lab(name).up(load_environment("integration"), grid=1, integration=True, progress=output.task("lab"))
     converge_environment(api.Environment.load(name), output)
     environment = load_environment(name)
     with tempfile.TemporaryDirectory(prefix="trivet-demo-") as directory:
@@ -91,7 +90,6 @@ class _Workstation:
         self._run(["git", "remote", "add", "trivet", f"git@{self._machine}:{PROJECT}.git"], "")
 
     def print_heading(self, title: str) -> None:
-        """Print a section heading."""
         self._output.event("chapter", text=title, style="bold")
 
     def commit_change(self, text: str) -> None:
@@ -101,7 +99,6 @@ class _Workstation:
         self.git("commit", "--quiet", "--message", text)
 
     def git(self, *words: str) -> None:
-        """Run a Git command."""
         identity = ["-c", "user.name=Demo", "-c", "user.email=demo@example.org"]
         self._run(["git", *identity, *words], shlex.join(["git", *words]))
 
@@ -111,13 +108,11 @@ class _Workstation:
         self._run([*self._ssh, destination, *words], shlex.join(["ssh", destination, *words]))
 
     def print_branch_page(self, branch: str) -> None:
-        """Print the demo page of a branch environment."""
         argv = [*self._ssh, f"git@{self._machine}", "environment", "info", branch, "--json"]
         info = subprocess.run(argv, capture_output=True, text=True, check=True, timeout=120).stdout
         self.print_page(branch, self._machine, info.partition('"host": "')[2].partition('"')[0])
 
     def print_page(self, name: str, address: str, host: str) -> None:
-        """Request the demo page from a host and print it."""
         connection = http.client.HTTPConnection(address, timeout=60)
         connection.request("GET", PAGE, headers={"Host": host})
         text = connection.getresponse().read().decode(errors="replace").strip()

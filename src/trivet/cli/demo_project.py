@@ -43,9 +43,8 @@ def run(name: str, project: Path, output: Output, *, release: str | None, size: 
         output.event("settings", text=", ".join(f"{key}: {value}" for key, value in settings.items()))
         like = lab_inventory(Path(directory) / "shop", settings)
         require_deployable(check_before_lab(like, project, credentials), project)
-        with output.task("lab") as progress:
-            lab.down(progress)
-            lab.up(like, progress=progress)
+        lab.down(output.task("lab"))
+        lab.up(like, progress=output.task("lab"))
     converge_environment(api.Environment.load(name), output)
     # Magento requires a letter and a digit.
     password = f"a1{secrets.token_hex(8)}"
@@ -53,8 +52,7 @@ def run(name: str, project: Path, output: Output, *, release: str | None, size: 
     deploy(name, str(project.absolute()), yes=True, json=output.json)
     environment = load_environment(name)
     try:
-        with output.task("sample products"):
-            add_sample_products(environment)
+        add_sample_products(environment)
         wait_healthy(environment, output)
         rate = find_sustainable_rate(environment, rate, output, TRIAL_P95_MS)
         wait_healthy(environment, output, show=False)

@@ -14,15 +14,14 @@ from trivet.changes.rollout.rotations import Rotations
 from trivet.cli.change import show_times, stop_on_signals
 from trivet.cli.deploy import show_times as show_deploy_times
 from trivet.cli.output import Output
-from trivet.cli.probe import live_progress, show_probe_result
-from trivet.cli.progress import print_event
+from trivet.cli.probe import ProbeOptions, live_progress, measure, show_probe_result
 from trivet.cli.status import format_health
 from trivet.errors import ChangeHalted
 from trivet.model import Environment
 from trivet.node.health.findings import State
 from trivet.operations import probe
 from trivet.operations.deploy import DEPLOY_TIMEOUT_SECONDS, build_and_plan
-from trivet.operations.load_test import measured, probe_settings_for
+from trivet.operations.load_test import probe_settings_for
 from trivet.operations.status import watch
 from trivet.probe import ProbeReport
 
@@ -36,12 +35,11 @@ def resize(environment: Environment, size: str, output: Output, rate: float) -> 
     """Resize the nodes under load, and return the probe's report."""
     change = Change.resize(environment, size)
     with stop_on_signals(output) as stop:
-        report, rollout = measured(
+        report, rollout = measure(
             environment,
-            rate,
+            output,
+            ProbeOptions(rate),
             lambda listener: Rotations(environment, listener, stop).apply(change),
-            listener=lambda event: print_event(output, event),
-            partial=lambda partial_report: show_probe_result(output, partial_report),
         )
     show_times(output, rollout)
     show_probe_result(output, report)
@@ -57,13 +55,11 @@ def deploy_shop(environment: Environment, project: Path, output: Output, rate: f
         ) as prepared,
         stop_on_signals(output, after_step=True) as stop,
     ):
-        report, deployed = measured(
+        report, deployed = measure(
             environment,
-            rate,
+            output,
+            ProbeOptions(rate, patience=DEPLOY_TIMEOUT_SECONDS),
             lambda listener: deploys.bound(listener, stop).apply(prepared.plan, prepared.composed, prepared.release),
-            patience=DEPLOY_TIMEOUT_SECONDS,
-            listener=lambda event: print_event(output, event),
-            partial=lambda partial_report: show_probe_result(output, partial_report),
         )
     show_deploy_times(output, deployed)
     show_probe_result(output, report)

@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from functools import partial
 from typing import Annotated
 
@@ -11,14 +10,13 @@ import typer
 from rich.table import Table
 
 from trivet.api import Environment
-from trivet.api._cli import DEPLOY_STEPS, DEPLOY_TIMEOUT_SECONDS, raise_if_refused
-from trivet.api.types import DeployPlan, DeployReport, PreparedDeploy
-from trivet.cli.arguments import DefaultEnv, Env, Json, Yes
-from trivet.cli.change import REFUSED, PlanOnly, show_refusals, stop_on_signals
-from trivet.cli.output import Output, output_for
-from trivet.cli.probe import ProbeOptions, ProbeRate, ProbeWorkload, run_with_probe
-from trivet.cli.progress import log_listener, print_event
-from trivet.errors import InputError
+from trivet.api._cli import DEPLOY_STEPS, DEPLOY_TIMEOUT_SECONDS
+from trivet.api.types import DeployPlan, DeployReport
+from trivet.cli.arguments import DefaultEnv, Env, Json, PlanOnly, Yes
+from trivet.cli.change import ChangeCommand, format_refusals, steps_table
+from trivet.cli.output import Output, Parts
+from trivet.cli.probe import ProbeOptions, ProbeRate, ProbeWorkload
+from trivet.cli.progress import log_listener
 from trivet.model.labels import label
 
 Full = Annotated[
@@ -54,14 +52,13 @@ def deploy(
     Example: trivet deploy production ~/shop --probe 20 --workload pages
     """
     environment = Environment.load(env)
-    output = output_for(json)
-    probe_options = ProbeOptions(probe, contract, DEPLOY_TIMEOUT_SECONDS)
-    if json and not (plan or yes or resume):
-        raise InputError("--json disables prompts: add --yes, or --plan to preview")
+    output = Output(json)
+    command = ChangeCommand(environment, output, ProbeOptions(probe, contract, DEPLOY_TIMEOUT_SECONDS), plan, yes)
     if resume:
         environment.check_interrupted_deploy()
-        _run(environment, output, environment.resume_deploy, probe_options)
+        command.run(environment.resume_deploy, show_times)
         return
+    command.check_prompt()
     with environment.prepare_deploy(
         what,
         application=application,
@@ -70,7 +67,8 @@ def deploy(
         leave_data=leave_data,
         listener=log_listener(output, "log"),
     ) as prepared:
-        _confirm_and_apply(environment, output, prepared, probe_options, plan=plan, yes=yes)
+        command.confirm(prepared.plan, _format_plan(prepared.plan))
+        command.run(prepared.apply, show_times)
 
 
 def redeploy(
@@ -89,32 +87,12 @@ def redeploy(
     Example: trivet redeploy production
     """
     environment = Environment.load(env)
-    output = output_for(json)
-    probe_options = ProbeOptions(probe, contract, DEPLOY_TIMEOUT_SECONDS)
-    if json and not (plan or yes):
-        raise InputError("--json disables prompts: add --yes, or --plan to preview")
+    output = Output(json)
+    command = ChangeCommand(environment, output, ProbeOptions(probe, contract, DEPLOY_TIMEOUT_SECONDS), plan, yes)
+    command.check_prompt()
     with environment.prepare_deploy(None, full=full, listener=log_listener(output, "log")) as prepared:
-        _confirm_and_apply(environment, output, prepared, probe_options, plan=plan, yes=yes)
-
-
-def _confirm_and_apply(
-    environment: Environment,
-    output: Output,
-    prepared: PreparedDeploy,
-    probe_options: ProbeOptions,
-    *,
-    plan: bool,
-    yes: bool,
-) -> None:
-    if plan or not yes:
-        show_plan(output, prepared.plan)
-    if plan:
-        raise typer.Exit(REFUSED if prepared.plan.refusals else 0)
-    # Fail before the probe places orders.
-    raise_if_refused(prepared.plan)
-    if not yes:
-        typer.confirm(probe_options.with_order_warning(environment, "Proceed?"), abort=True)
-    _run(environment, output, prepared.apply, probe_options)
+        command.confirm(prepared.plan, _format_plan(prepared.plan))
+        command.run(prepared.apply, show_times)
 
 
 def rollback(
@@ -132,14 +110,9 @@ def rollback(
     Example: trivet rollback production --probe 20 --workload pages
     """
     environment = Environment.load(env)
-    output = output_for(json)
-    probe_options = ProbeOptions(probe, contract, DEPLOY_TIMEOUT_SECONDS)
-    if json and not yes:
-        raise InputError("--json disables prompts: add --yes")
-    if not yes:
-        question = f"Roll {environment.name} back to {instance or 'the previous release'}?"
-        typer.confirm(probe_options.with_order_warning(environment, question), abort=True)
-    _run(environment, output, partial(environment.rollback, instance), probe_options)
+    command = ChangeCommand(environment, Output(json), ProbeOptions(probe, contract, DEPLOY_TIMEOUT_SECONDS), yes=yes)
+    command.ask(f"Roll {environment.name} back to {instance or 'the previous release'}?")
+    command.run(partial(environment.rollback, instance), show_times)
 
 
 def list_releases(env: DefaultEnv, json: Json = False) -> None:
@@ -148,7 +121,7 @@ def list_releases(env: DefaultEnv, json: Json = False) -> None:
     Example: trivet release list production
     """
     environment = Environment.load(env)
-    output = output_for(json)
+    output = Output(json)
     releases = environment.releases()
     if json:
         output.data({"nodes": releases})
@@ -163,40 +136,20 @@ def list_releases(env: DefaultEnv, json: Json = False) -> None:
     output.print(table)
 
 
-def _run(
-    environment: Environment, output: Output, work: Callable[..., DeployReport], probe_options: ProbeOptions
-) -> None:
-    with stop_on_signals(output, after_step=True) as stop:
-        run_with_probe(
-            environment,
-            output,
-            probe_options,
-            lambda listener: work(listener=listener, stop=stop),
-            listener=lambda event: print_event(output, event),
-            show=show_times,
-        )
-
-
-def show_plan(output: Output, plan: DeployPlan) -> None:
-    if output.json:
-        output.data(plan.to_dict())
-        return
-    output.print(f"{plan.environment}: {plan.purpose} on {', '.join(plan.nodes)}, hooks on {plan.hook_node}:")
+def _format_plan(plan: DeployPlan) -> Parts:
+    yield f"{plan.environment}: {plan.purpose} on {', '.join(plan.nodes)}, hooks on {plan.hook_node}:"
     for step in plan.steps:
-        output.print(f"  {label(step):<17} {DEPLOY_STEPS[step]}")
+        yield f"  {label(step):<17} {DEPLOY_STEPS[step]}"
     for warning in plan.warnings:
-        output.print(f"note: {warning}")
-    show_refusals(output, plan.refusals)
+        yield f"note: {warning}"
+    yield from format_refusals(plan.refusals)
 
 
 def show_times(output: Output, report: DeployReport) -> None:
     if output.json:
         output.data({"event": "done", **report.to_dict()})
         return
-    table = Table("step", "seconds", title=f"{report.plan.purpose} ({report.seconds:.0f} s)")
-    for step, seconds in report.steps.items():
-        table.add_row(label(step), f"{seconds:.1f}")
-    output.print(table)
+    output.print(steps_table(report.steps, f"{report.plan.purpose} ({report.seconds:.0f} s)"))
     held = "no requests were held" if report.held_seconds is None else f"held requests for {report.held_seconds:.1f} s"
     output.print(f"{report.plan.instance} is active; {held}")
     for node, reason in report.lost.items():

@@ -10,9 +10,9 @@ from typing import Annotated
 import typer
 
 from trivet.api import Environment
-from trivet.cli.arguments import Env, Json
-from trivet.cli.change import REFUSED, PlanOnly
-from trivet.cli.output import output_for
+from trivet.cli.arguments import Env, Json, PlanOnly
+from trivet.cli.change import REFUSED
+from trivet.cli.output import Output
 from trivet.cli.progress import task_listener
 from trivet.errors import InputError
 
@@ -30,7 +30,7 @@ def destroy(
 
     Example: trivet destroy shop --plan
     """
-    output = output_for(json)
+    output = Output(json)
     if confirm is None and not plan and (json or not sys.stdin.isatty()):
         raise InputError("cannot prompt for the environment name: add --confirm NAME, or --plan to preview")
     environment = Environment.load(env)
@@ -44,11 +44,8 @@ def destroy(
         output.event("plan", environment=environment.name, things=listed, refusals=reasons)
     else:
         output.print(f"{environment.name}: {'will permanently delete' if resources else 'no resources at Hetzner'}")
-        for line in (
-            *(f"  {item.kind} {item.name}" for item in resources),
-            *(f"refused: {reason}" for reason in refusals),
-        ):
-            output.print(line)
+        output.print(f"  {item.kind} {item.name}" for item in resources)
+        output.print(f"refused: {reason}" for reason in refusals)
     if plan:
         raise typer.Exit(REFUSED if refusals else 0)
     prepared.check()

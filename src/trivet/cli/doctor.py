@@ -7,9 +7,9 @@ import typer
 from rich.text import Text
 
 from trivet.api import Environment
-from trivet.api.types import Problem
+from trivet.api.types import Examination
 from trivet.cli.arguments import DefaultEnv, Json
-from trivet.cli.output import output_for
+from trivet.cli.output import Output, Parts
 
 BLOCKED = 2
 
@@ -21,25 +21,20 @@ def doctor(env: DefaultEnv, json: Json = False) -> None:
 
     Example: trivet doctor production
     """
-    output = output_for(json)
     environment = Environment.load(env)
     report = environment.doctor()
-    if json:
-        output.data(report.to_dict())
-    else:
-        for problem in report.problems:
-            output.print(_format_problem(problem))
-        if gateway := report.gateway:
-            output.print(
-                f"gateway: {f'mode {gateway.mode} works' if gateway.mode else 'no mode was verified'}: {gateway.reason}"
-            )
-        count = len(report.stops)
-        summary = f"{count} to fix before a converge" if count else "ready to converge"
-        output.print(f"{environment.name}: {summary}" + ("" if count else f"\n  next: trivet converge {env}"))
+    Output(json).data(report.to_dict(), _format_report(report, environment.name, env))
     raise typer.Exit(BLOCKED if report.stops else 0)
 
 
-def _format_problem(problem: Problem) -> Text:
-    text = Text("error: " if problem.stops else "note: ", style="bold red" if problem.stops else "dim")
-    text.append(f"{problem.node or 'all'}: {problem.reason}", style="default")
-    return text.append(f"\n  next: {problem.next_command}", style="default")
+def _format_report(report: Examination, name: str, env: str) -> Parts:
+    for problem in report.problems:
+        text = Text("error: " if problem.stops else "note: ", style="bold red" if problem.stops else "dim")
+        text.append(f"{problem.node or 'all'}: {problem.reason}", style="default")
+        yield text.append(f"\n  next: {problem.next_command}", style="default")
+    if gateway := report.gateway:
+        yield f"gateway: {f'mode {gateway.mode} works' if gateway.mode else 'no mode was verified'}: {gateway.reason}"
+    if report.stops:
+        yield f"{name}: {len(report.stops)} to fix before a converge"
+    else:
+        yield f"{name}: ready to converge\n  next: trivet converge {env}"

@@ -4,7 +4,9 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Callable
 from enum import StrEnum
+from functools import partial
 from typing import Annotated, Any
 
 import typer
@@ -14,7 +16,7 @@ from trivet.api import Branch, Environment, Grid
 from trivet.api._cli import qualified_branch, serve_auto_resume
 from trivet.cli.arguments import Json, Yes
 from trivet.cli.grid_proxy import forward_to_grid
-from trivet.cli.output import Output, output_for
+from trivet.cli.output import Output, Parts, table_of
 from trivet.cli.progress import log_listener
 from trivet.errors import InputError
 from trivet.model.labels import label
@@ -29,8 +31,6 @@ app = typer.Typer(
 
 
 class SyncScope(StrEnum):
-    """What a branch can sync from its parent."""
-
     CODE = "code"
     DATA = "data"
 
@@ -59,8 +59,7 @@ def branch(
 
     Example: trivet environment create feature/checkout main
     """
-    output = output_for(json)
-    _print_result(output, _open_branch(name, project).create(parent, listener=log_listener(output, "line")))
+    _deploy(json, partial(_open_branch(name, project).create, parent))
 
 
 @app.command("push")
@@ -77,10 +76,7 @@ def push(
 
     Example: trivet environment push ~/shop main --project shop
     """
-    output = output_for(json)
-    _print_result(
-        output, _open_branch(name, project).push(what, application=application, listener=log_listener(output, "line"))
-    )
+    _deploy(json, partial(_open_branch(name, project).push, what, application=application))
 
 
 @app.command("list")
@@ -90,11 +86,11 @@ def list_environments(project: ProjectName = "", json: Json = False) -> None:
     Example: trivet environment list
     """
     forward_to_grid("", project)
-    output = output_for(json)
     listing = Grid(project).environments()
-    if json:
-        output.data(listing)
-        return
+    Output(json).data(listing, _format_listing(listing))
+
+
+def _format_listing(listing: dict[str, Any]) -> Parts:
     environments = listing["environments"]
     has_machines = any(item["machine"] for item in environments)
     table = Table("project", "branch", "state", "parent", "release", "created", "host", *["machine"] * has_machines)
@@ -102,11 +98,11 @@ def list_environments(project: ProjectName = "", json: Json = False) -> None:
         state = "lost" if item["lost"] else "paused" if item["asleep"] else label(item["state"])
         cells = (item["project"], item["branch"], state, item["parent"] or "", item["release"])
         table.add_row(*cells, format_time(item["created"]), item["host"], *[item["machine"]] * has_machines)
-    output.print(table)
+    yield table
     for warning in listing["warnings"]:
-        output.print(f"W: {warning}")
+        yield f"W: {warning}"
     for name in sorted({item["member"] for item in environments if item["lost"]}):
-        output.print(f"{name} is unreachable. To move its environments: trivet grid evacuate {name}")
+        yield f"{name} is unreachable. To move its environments: trivet grid evacuate {name}"
 
 
 @app.command("info")
@@ -115,21 +111,21 @@ def info(name: BranchName, project: ProjectName = "", json: Json = False) -> Non
 
     Example: trivet environment info feature/checkout
     """
-    output = output_for(json)
     details = _open_branch(name, project).info()
-    if json:
-        output.data(details)
-        return
+    Output(json).data(details, _format_details(details))
+
+
+def _format_details(details: dict[str, Any]) -> Parts:
     state, release = label(details["state"]), details["release"] or "none"
-    output.print(f"{details['branch']} of {details['project']}: {state}, release {release}")
-    output.print(f"{details['url']} (Host: {details['host']})")
+    yield f"{details['branch']} of {details['project']}: {state}, release {release}"
+    yield f"{details['url']} (Host: {details['host']})"
     if details["login"]:
-        output.print(f"  log in as {details['login']}")
+        yield f"  log in as {details['login']}"
     if details["machine"]:
         replicated = f"; last replicated: {format_time(details['replicated'])}" if details["replicated"] else ""
-        output.print(f"  runs on {details['machine']}{', which is unreachable' if details['lost'] else ''}{replicated}")
+        yield f"  runs on {details['machine']}{', which is unreachable' if details['lost'] else ''}{replicated}"
     for container, state in details["containers"].items():
-        output.print(f"  {container}: {state}")
+        yield f"  {container}: {state}"
 
 
 @app.command("url")
@@ -166,8 +162,7 @@ def activate(name: BranchName, project: ProjectName = "", json: Json = False) ->
 
     Example: trivet environment activate feature/checkout
     """
-    output = output_for(json)
-    _print_result(output, _open_branch(name, project).activate(listener=log_listener(output, "line")))
+    _deploy(json, _open_branch(name, project).activate)
 
 
 @app.command("redeploy")
@@ -176,8 +171,7 @@ def redeploy(name: BranchName, project: ProjectName = "", json: Json = False) ->
 
     Example: trivet environment redeploy feature/checkout
     """
-    output = output_for(json)
-    _print_result(output, _open_branch(name, project).redeploy(listener=log_listener(output, "line")))
+    _deploy(json, _open_branch(name, project).redeploy)
 
 
 @app.command("merge")
@@ -193,12 +187,10 @@ def merge(
 
     Example: trivet environment merge feature/checkout staging
     """
-    output = output_for(json)
+    output = Output(json)
     result = _open_branch(name, project).merge(target, listener=log_listener(output, "line"))
-    if json:
-        output.data({"event": "done", **result})
-        return
-    output.print(f"merged {result['branch']} into {result['target']} and deployed {result['commit'][:7]}")
+    text = f"merged {result['branch']} into {result['target']} and deployed {result['commit'][:7]}"
+    output.data({"event": "done", **result}, text)
 
 
 @app.command("sync")
@@ -215,14 +207,10 @@ def sync(
 
     Example: trivet environment sync feature/checkout data
     """
-    output = output_for(json)
     selected = _open_branch(name, project)
     if SyncScope.DATA in what:
         _confirm(f"Replace all data of {name} with its parent's data?", yes)
-    _print_result(
-        output,
-        selected.sync(code=SyncScope.CODE in what, data=SyncScope.DATA in what, listener=log_listener(output, "line")),
-    )
+    _deploy(json, partial(selected.sync, code=SyncScope.CODE in what, data=SyncScope.DATA in what))
 
 
 @snapshots.command("create")
@@ -231,12 +219,9 @@ def create_snapshot(name: BranchName, snapshot: SnapshotName, project: ProjectNa
 
     Example: trivet environment snapshot create feature/checkout before-the-import
     """
-    output = output_for(json)
     result = _open_branch(name, project).create_snapshot(snapshot)
-    if json:
-        output.data({"event": "done", **result})
-        return
-    output.print(f"created snapshot {snapshot} of {name}, which was frozen for {result['still_seconds']:.1f} s")
+    text = f"created snapshot {snapshot} of {name}, which was frozen for {result['still_seconds']:.1f} s"
+    Output(json).data({"event": "done", **result}, text)
 
 
 @snapshots.command("list")
@@ -245,15 +230,8 @@ def list_snapshots(name: BranchName, project: ProjectName = "", json: Json = Fal
 
     Example: trivet environment snapshot list feature/checkout
     """
-    output = output_for(json)
     created_at = _open_branch(name, project).snapshots()
-    if json:
-        output.data({"snapshots": created_at})
-        return
-    table = Table("snapshot", "created")
-    for snapshot, created in created_at.items():
-        table.add_row(snapshot, created)
-    output.print(table)
+    Output(json).data({"snapshots": created_at}, table_of(("snapshot", "created"), created_at.items()))
 
 
 @snapshots.command("restore")
@@ -264,11 +242,10 @@ def restore_snapshot(
 
     Example: trivet environment snapshot restore feature/checkout before-the-import
     """
-    output = output_for(json)
     selected = _open_branch(name, project)
     selected.snapshots()  # Fails before the prompt if there is no such branch.
     _confirm(f"Replace all data of {name} with the snapshot {snapshot}?", yes)
-    _print_result(output, selected.restore_snapshot(snapshot, listener=log_listener(output, "line")))
+    _deploy(json, partial(selected.restore_snapshot, snapshot))
 
 
 @app.command("sleep", hidden=True)
@@ -295,15 +272,14 @@ def resume(
 
     Example: trivet environment resume feature/checkout
     """
-    output = output_for(json)
+    output = Output(json)
     if bool(name) == everyone:
         raise InputError("specify either a branch or --all", "trivet environment list")
     if everyone:
         resumed = Grid().resume_all(listener=log_listener(output, "line"))["environments"]
     else:
         resumed = [_open_branch(name, project).resume()]
-    if json:
-        output.data({"event": "done", "environments": resumed})
+    output.data({"event": "done", "environments": resumed})
 
 
 @app.command("serve", hidden=True)
@@ -358,8 +334,9 @@ def _confirm(question: str, yes: bool) -> None:
     typer.confirm(question, abort=True)
 
 
-def _print_result(output: Output, state: dict[str, Any]) -> None:
-    if output.json:
-        output.data({"event": "done", **state})
-        return
-    output.print(f"{state['branch']} runs {state['release']}: {state['url']} (Host: {state['host']})")
+def _deploy(json: bool, action: Callable[..., dict[str, Any]]) -> None:
+    """Call ``action(listener=)``, and print its log and the release that the branch runs afterwards."""
+    output = Output(json)
+    state = action(listener=log_listener(output, "line"))
+    text = f"{state['branch']} runs {state['release']}: {state['url']} (Host: {state['host']})"
+    output.data({"event": "done", **state}, text)

@@ -7,17 +7,14 @@ import sys
 from typing import Annotated
 
 import typer
-from rich.table import Table
 
 from trivet.api import Grid
 from trivet.api.types import DataLossError
 from trivet.cli.arguments import Json, Yes
 from trivet.cli.grid_proxy import forward_to_grid
-from trivet.cli.output import output_for
+from trivet.cli.output import FAILED, Output, table_of
 from trivet.cli.progress import log_listener
 from trivet.text import format_time
-
-FAILED = 1
 
 app = typer.Typer(no_args_is_help=True, help="Manage the machines that host branch environments.")
 
@@ -32,16 +29,12 @@ def list_machines(env: GridEnv = "", json: Json = False) -> None:
     Example: trivet grid list
     """
     forward_to_grid("", env)
-    output = output_for(json)
     machines = Grid(env).machines()
-    if json:
-        output.data({"machines": machines})
-        return
-    table = Table("machine", "state", "memory", "free", "environments")
-    for item in machines:
-        memory = [f"{item[name]} MiB" for name in ("memory_mib", "free_mib")]
-        table.add_row(item["name"], item["state"], *memory, str(item["environments"]))
-    output.print(table)
+    rows = (
+        (item["name"], item["state"], f"{item['memory_mib']} MiB", f"{item['free_mib']} MiB", str(item["environments"]))
+        for item in machines
+    )
+    Output(json).data({"machines": machines}, table_of(("machine", "state", "memory", "free", "environments"), rows))
 
 
 @app.command("evacuate")
@@ -53,7 +46,7 @@ def evacuate(machine: Machine, env: GridEnv = "", yes: Yes = False, json: Json =
     Example: trivet grid evacuate grid-2
     """
     forward_to_grid("", env)
-    listener = log_listener(output_for(json), "line")
+    listener = log_listener(Output(json), "line")
     try:
         Grid(env).evacuate(machine, accept_data_loss=yes, listener=listener)
     except DataLossError:
@@ -84,8 +77,7 @@ def replicate(env: GridEnv = "", json: Json = False) -> None:
     Example: trivet grid replicate
     """
     forward_to_grid("", env)
-    output = output_for(json)
-    Grid(env).replicate(listener=log_listener(output, "line"))
+    Grid(env).replicate(listener=log_listener(Output(json), "line"))
 
 
 @app.command("certificate")
@@ -101,13 +93,9 @@ def certificate(
     Example: trivet grid certificate --retry
     """
     forward_to_grid("", env)
-    output, status = output_for(json), Grid(env).renew_certificate(retry=retry)
-    if json:
-        output.data(status)
-    else:
-        validity = f"valid until {format_time(status['ends'])}" if status["ends"] else "none yet"
-        output.print(f"{', '.join(status['names'])}: {validity}")
-        if status["failure"]:
-            output.print(f"not renewed: {status['failure']}")
-    if status["failure"]:
+    status = Grid(env).renew_certificate(retry=retry)
+    validity = f"valid until {format_time(status['ends'])}" if status["ends"] else "none yet"
+    failure = f"\nnot renewed: {status['failure']}" if status["failure"] else ""
+    Output(json).data(status, f"{', '.join(status['names'])}: {validity}{failure}")
+    if failure:
         raise typer.Exit(FAILED)

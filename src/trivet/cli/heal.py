@@ -7,14 +7,14 @@ import time
 from typing import Annotated
 
 import typer
-from rich.table import Table
+from rich.table import Column, Table
 from rich.text import Text
 
 from trivet.api import Environment
 from trivet.api._cli import RECOVERABLE_SERVICES, run_owner
 from trivet.api.types import AgentsResult, Recovery, RecoveryPlan, Timeline
 from trivet.cli.arguments import DefaultEnv, Env, Json
-from trivet.cli.output import Output, output_for
+from trivet.cli.output import Output, Parts, format_short_time
 from trivet.errors import TrivetError
 from trivet.model.labels import label
 from trivet.user_input import parse_duration
@@ -37,9 +37,8 @@ def pause(
 
     Example: trivet agent pause production --for 30m
     """
-    output = output_for(json)
     result = Environment.load(env).pause_agents(owner or run_owner(), parse_duration(length))
-    _show_agent_results(output, result, "paused")
+    _show_agent_results(Output(json), result, "paused")
 
 
 @app.command()
@@ -48,15 +47,13 @@ def resume(env: DefaultEnv, json: Json = False) -> None:
 
     Example: trivet agent resume production
     """
-    _show_agent_results(output_for(json), Environment.load(env).resume_agents(run_owner()), "resumed")
+    _show_agent_results(Output(json), Environment.load(env).resume_agents(run_owner()), "resumed")
 
 
 def _show_agent_results(output: Output, result: AgentsResult, outcome: str) -> None:
     """Print each agent's result, and fail if any of them failed."""
-    if output.json:
-        output.data(result.to_dict())
-    for name, until in result.done.items() if not output.json else ():
-        output.print(f"{name}: {outcome}" + (f" until {_format_time(until)} UTC" if until else ""))
+    ends = {name: f" until {format_short_time(until)} UTC" if until else "" for name, until in result.done.items()}
+    output.data(result.to_dict(), (f"{name}: {outcome}{end}" for name, end in ends.items()))
     if result.problems:
         raise TrivetError("; ".join(result.problems.values()))
 
@@ -70,27 +67,23 @@ def events(
 
     Example: trivet activity events production --since 2h
     """
-    output = output_for(json)
     timeline = Environment.load(env).events(time.time() - parse_duration(since))
-    if json:
-        output.data(timeline.to_dict())
-    else:
-        output.print(_timeline_table(timeline) if timeline.events else f"no events in the last {since}")
+    text = _format_timeline(timeline) if timeline.events else f"no events in the last {since}"
+    Output(json).data(timeline.to_dict(), text)
     if timeline.silent:
         raise TrivetError("events are missing: " + "; ".join(timeline.silent.values()))
 
 
-def _timeline_table(timeline: Timeline) -> Table:
-    table = Table("time (UTC)", "node", "event")
-    table.add_column("", overflow="fold")
+def _format_timeline(timeline: Timeline) -> Parts:
+    table = Table("time (UTC)", "node", "event", Column("", overflow="fold"))
     for event in timeline.events:
         text = str(event["text"])
         if "journal" in event:
             step, colon, message = text.partition(": ")
             text = f"{label(step)}{colon}{message}"
-        cells = (_format_time(float(event["at"])), str(event["node"]), str(event["kind"]), text)
+        cells = (format_short_time(float(event["at"])), str(event["node"]), str(event["kind"]), text)
         table.add_row(*map(Text, cells))
-    return table
+    yield table
 
 
 def recover(
@@ -105,11 +98,11 @@ def recover(
 
     Example: trivet recover production database --plan
     """
-    output = output_for(json)
+    output = Output(json)
     environment = Environment.load(env)
     if plan:
         recovery_plan = environment.plan_recovery(service)
-        _show_plan(output, recovery_plan)
+        output.data(recovery_plan.to_dict(), _format_plan(recovery_plan))
         if recovery_plan.silent:
             raise TrivetError("; ".join(f"{name}: {reason}" for name, reason in recovery_plan.silent.items()))
         raise typer.Exit(REPAIRS_PENDING if recovery_plan.steps else 0)
@@ -120,22 +113,19 @@ def recover(
         raise TrivetError(f"{first.node}: {first.reason}", first.next_command or f"trivet status {env}")
 
 
-def _show_plan(output: Output, plan: RecoveryPlan) -> None:
-    if output.json:
-        output.data(plan.to_dict())
-        return
+def _format_plan(plan: RecoveryPlan) -> Parts:
     if not plan.steps:
-        output.print(f"{plan.environment}: nothing to recover")
+        yield f"{plan.environment}: nothing to recover"
     for step in plan.steps:
         action = (
             " ".join(("trivet-agent", *step.order)) if step.order else "waiting" if step.waits else "needs an operator"
         )
-        output.print(Text(f"{step.node}: {step.reason.splitlines()[0]}: {action}"))
+        yield Text(f"{step.node}: {step.reason.splitlines()[0]}: {action}")
         if step.next_command and not step.order:
-            output.print(Text(f"  next: {step.next_command}"))
+            yield Text(f"  next: {step.next_command}")
     if plan.election:
-        output.print(Text(f"\nGalera: {plan.election['outcome']}: {plan.election['reason']}"))
-        output.print(Text(str(plan.election["evidence"])))
+        yield Text(f"\nGalera: {plan.election['outcome']}: {plan.election['reason']}")
+        yield Text(str(plan.election["evidence"]))
 
 
 def _show_recovery(output: Output, recovery: Recovery) -> None:
@@ -145,7 +135,3 @@ def _show_recovery(output: Output, recovery: Recovery) -> None:
     for line in recovery.done or ("nothing to repair",):
         output.print(Text(line))
     output.print(", ".join(f"{service}: {state}" for service, state in recovery.states.items()))
-
-
-def _format_time(seconds: float) -> str:
-    return time.strftime("%m-%d %H:%M:%S", time.gmtime(seconds))

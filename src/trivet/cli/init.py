@@ -18,7 +18,7 @@ from trivet.api import create_inventory, inventory_settings
 from trivet.api._cli import NETWORK, VOLUME_GB, blocked_port, relay_user, relay_variables
 from trivet.api.types import BackupStore, EnvironmentKind, InventoryRequest, ProvisionRequest, Shop
 from trivet.cli.arguments import Json, Yes
-from trivet.cli.output import output_for
+from trivet.cli.output import Output
 from trivet.cli.provision import ProvisionCommand
 from trivet.errors import InputError
 from trivet.user_input import read_secret_line, trim_pasted
@@ -27,8 +27,6 @@ SEARCH_DIRECTORY, SEARCH_KEY = "search_repository_local_directory", "search_repo
 
 
 class Provider(StrEnum):
-    """The providers that can provision a complete environment."""
-
     HETZNER = "hetzner"
 
 
@@ -115,7 +113,7 @@ def init(
     --node 10.0.0.11 --node 10.0.0.12 --node 10.0.0.13
     --gateway 10.0.0.21 --gateway 10.0.0.22 --gateway 10.0.0.23 --domain shop.example.com
     """
-    output = output_for(json)
+    output = Output(json)
     interactive = sys.stdin.isatty() and not json
     platform = inventory_settings(project, release=release)
     from_options = InventoryRequest(
@@ -147,7 +145,7 @@ def init(
             raise InputError("with --provider, the backup repository must be an S3 bucket or a REST server")
         if provider and (warning := blocked_port(provider, request.variables)):
             output.event("warning", text=f"warning: {warning}")
-        return _require_search_source(request, interactive, required=not plan) if provider else request
+        return _require_search_source(request, interactive) if provider and not plan else request
 
     if provider:
         own_machine_options = {
@@ -155,11 +153,11 @@ def init(
             "--gateway": gateway,
             "--balancer": balancer,
             "--balancer-network": balancer_network,
+            "--user": user != "root",
+            "--port": port,
+            "--jump": jump,
         }
-        _reject_options(
-            {**own_machine_options, "--user": user != "root", "--port": port, "--jump": jump},
-            "cannot be used with --provider",
-        )
+        _reject_options(own_machine_options, "cannot be used with --provider")
         provisioning = ProvisionCommand(
             folder, ProvisionRequest(location, network, volume_gb, dedicated), output, interactive, plan, yes
         )
@@ -170,8 +168,9 @@ def init(
         "--network": network,
         "--volume-gb": volume_gb,
         "--dedicated": dedicated,
+        "--plan": plan,
     }
-    _reject_options({**provider_options, "--plan": plan}, "requires --provider")
+    _reject_options(provider_options, "requires --provider")
     request = complete_request()
     environment = create_inventory(folder, request, mail_password=_read_mail_password(interactive, request))
     files = sorted(str(path.relative_to(folder)) for path in folder.rglob("*") if path.is_file())
@@ -230,10 +229,8 @@ def _search_source_variables(directory: Path | None, key: Path | None = None, fi
     return {SEARCH_DIRECTORY: str(directory.expanduser().absolute())} if directory else {}
 
 
-def _require_search_source(request: InventoryRequest, interactive: bool, *, required: bool) -> InventoryRequest:
+def _require_search_source(request: InventoryRequest, interactive: bool) -> InventoryRequest:
     """Require an existing package source, because the converge needs it after billing has started."""
-    if not required:
-        return request
     variables = dict(request.variables)
     if interactive and not variables.keys() & {SEARCH_DIRECTORY, SEARCH_KEY}:
         key = Path(typer.prompt("File with the search engine vendor's signing key"))
@@ -248,7 +245,6 @@ def _require_search_source(request: InventoryRequest, interactive: bool, *, requ
 
 
 def _prompt_relay(interactive: bool, user: str) -> tuple[str, str]:
-    """Prompt for the mail relay and its user, if prompting is possible."""
     if not interactive:
         return "", user
     server = _prompt_until_valid("SMTP relay (empty: send no mail)", relay_variables)
@@ -298,7 +294,6 @@ def _read_mail_password(interactive: bool, request: InventoryRequest) -> str:
 
 
 def _prompt_values(interactive: bool, option: str, count: int, question: str) -> list[str]:
-    """Prompt for ``count`` values of a missing option."""
     if not interactive:
         times = f"{count} times" if count > 1 else "once"
         raise InputError(f"{option} is required {times} in non-interactive mode", "trivet init --help")

@@ -8,12 +8,11 @@ from dataclasses import asdict
 from typing import Annotated
 
 import typer
-from rich.table import Table
+from rich.console import Group
 
 from trivet.api import Lab
-from trivet.api.types import LabStatus
 from trivet.cli.arguments import Json, Yes
-from trivet.cli.output import Output, output_for
+from trivet.cli.output import Output, table_of
 from trivet.cli.progress import task_listener
 
 app = typer.Typer(no_args_is_help=True, help="Run a test environment in containers on this machine.")
@@ -51,7 +50,7 @@ def up(
 
     Example: trivet lab up --like staging --release bookworm
     """
-    output = output_for(json)
+    output = Output(json)
     Lab(name).up(
         like,
         scale=scale,
@@ -61,7 +60,7 @@ def up(
         edges=edges,
         listener=task_listener(output, f"lab {name}"),
     )
-    _show_status(output, Lab(name).status(), name)
+    _show_status(output, name)
 
 
 @app.command()
@@ -70,12 +69,11 @@ def down(name: LabName = "lab", yes: Yes = False, json: Json = False) -> None:
 
     Example: trivet lab down --yes
     """
-    output = output_for(json)
+    output = Output(json)
     if sys.stdin.isatty() and not (yes or json):
         typer.confirm(f"Remove the lab {name} and all its data?", abort=True)
     Lab(name).down(listener=task_listener(output, f"lab {name} down"))
-    if json:
-        output.data({"removed": name})
+    output.data({"removed": name})
 
 
 @app.command()
@@ -84,15 +82,11 @@ def status(name: LabName = "lab", json: Json = False) -> None:
 
     Example: trivet lab status
     """
-    _show_status(output_for(json), Lab(name).status(), name)
+    _show_status(Output(json), name)
 
 
-def _show_status(output: Output, status: LabStatus, name: str) -> None:
-    if output.json:
-        output.data(asdict(status))
-        return
-    table = Table("node", "address", "CPUs", "memory", "state", title=f"lab {name}")
-    for node in status.nodes:
-        table.add_row(node.name, node.address, str(node.cpus), f"{node.memory_mib} MiB", node.state)
-    output.print(table)
-    output.print("shop: " + "  ".join(status.urls))
+def _show_status(output: Output, name: str) -> None:
+    status = Lab(name).status()
+    rows = ((node.name, node.address, str(node.cpus), f"{node.memory_mib} MiB", node.state) for node in status.nodes)
+    table = table_of(("node", "address", "CPUs", "memory", "state"), rows, title=f"lab {name}")
+    output.data(asdict(status), Group(table, "shop: " + "  ".join(status.urls)))

@@ -14,9 +14,8 @@ from rich.table import Column, Table
 from trivet.api import Environment, Magento
 from trivet.api._cli import is_production, parse_keys
 from trivet.api.types import EncryptionKeys
-from trivet.cli.app_access import ApplicationName
-from trivet.cli.arguments import Env, EnvOrBranch, Json
-from trivet.cli.output import Output, output_for
+from trivet.cli.arguments import ApplicationName, Env, EnvOrBranch, Json
+from trivet.cli.output import Output, Parts
 from trivet.errors import InputError
 from trivet.user_input import NotUtf8Error, decode_value
 
@@ -48,16 +47,11 @@ def key(
     """
     keys = _read_keys(file, force=force) if file else ()
     environment = Environment.load(env)
-    output = output_for(json)
+    magento = Magento(environment, application=application)
     if keys:
         _require_confirmation(environment, "encryption key", yes=yes)
-        result = Magento(environment, application=application).set_keys(keys, force=force)
-    else:
-        result = Magento(environment, application=application).check_keys()
-    if json:
-        output.data(asdict(result))
-    else:
-        _show_keys(output, environment, result)
+    result = magento.set_keys(keys, force=force) if keys else magento.check_keys()
+    Output(json).data(asdict(result), _format_keys(environment, result))
     if result.unreadable and not keys:
         raise typer.Exit(UNREADABLE)
 
@@ -78,7 +72,7 @@ def domains(
     Example: trivet magento domains staging www.example.com=staging.example.com
     """
     environment = Environment.locate(env)
-    output = output_for(json)
+    output = Output(json)
     if moves:
         _require_confirmation(environment, "base URLs", yes=yes)
     settings = Magento(environment, application=application).domains(moves or ())
@@ -119,16 +113,16 @@ def _require_confirmation(environment: Environment, setting: str, *, yes: bool) 
         )
 
 
-def _show_keys(output: Output, environment: Environment, result: EncryptionKeys) -> None:
+def _format_keys(environment: Environment, result: EncryptionKeys) -> Parts:
     summary = f"{environment.name} has {result.keys} {'key' if result.keys == 1 else 'keys'}"
     if not result.serves:
-        output.print(f"{summary} for its first deploy\nnext: trivet deploy {environment.label} DIR")
+        yield f"{summary} for its first deploy\nnext: trivet deploy {environment.label} DIR"
     elif result.encrypted:
         readable = result.encrypted - len(result.unreadable)
-        output.print(f"{summary}, and can decrypt {readable} of {result.encrypted} encrypted settings")
+        yield f"{summary}, and can decrypt {readable} of {result.encrypted} encrypted settings"
     else:
-        output.print(f"{summary}, not tested: its database has no encrypted settings")
+        yield f"{summary}, not tested: its database has no encrypted settings"
     for name in result.unreadable:
-        output.print(f"cannot decrypt: {name}")
+        yield f"cannot decrypt: {name}"
     if result.kept:
-        output.print(f"the previous keys are in {result.kept}\nnext: trivet redeploy {environment.label}")
+        yield f"the previous keys are in {result.kept}\nnext: trivet redeploy {environment.label}"

@@ -8,10 +8,10 @@ from typing import Annotated
 import typer
 
 from trivet.api import Environment
+from trivet.api.types import SentMail
 from trivet.cli.arguments import DefaultEnv, Json
-from trivet.cli.output import output_for
+from trivet.cli.output import FAILED, Output
 
-FAILED = 1
 STATE_LABELS = {"taken": "accepted", "waits": "deferred", "refused": "rejected"}
 
 
@@ -27,14 +27,12 @@ def send_test_mail(
 
     Example: trivet test mail production --to you@example.com
     """
-    environment = Environment.load(env)
-    output = output_for(json)
-    results = environment.send_test_mail(to, node=node)
-    if json:
-        output.data([item.to_dict() for item in results])
-    else:
-        for item in results:
-            via = f" via {item.relay}" if item.relay else ""
-            output.print(f"{item.node}: {STATE_LABELS.get(item.state, item.state)}{via}: {item.said}")
+    results = Environment.load(env).send_test_mail(to, node=node)
+    Output(json).data([item.to_dict() for item in results], map(_format_result, results))
     if not all(item.ok for item in results):
         raise typer.Exit(FAILED)
+
+
+def _format_result(item: SentMail) -> str:
+    via = f" via {item.relay}" if item.relay else ""
+    return f"{item.node}: {STATE_LABELS.get(item.state, item.state)}{via}: {item.said}"

@@ -123,7 +123,6 @@ def _write_log(error: Exception) -> Path:
 
 
 def main() -> None:
-    """Run the command line."""
     with report_errors():
         # Shell completion passes the arguments in environment variables.
         create_app(None if "_TRIVET_COMPLETE" in os.environ else sys.argv[1:])(standalone_mode=True)

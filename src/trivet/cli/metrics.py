@@ -14,8 +14,8 @@ import yaml
 
 from trivet.api import Environment, Metrics
 from trivet.cli import metrics_text as text
-from trivet.cli.arguments import DefaultEnv, Env, Json
-from trivet.cli.output import Output, output_for
+from trivet.cli.arguments import DefaultEnv, Env, Json, PageUrl
+from trivet.cli.output import Output
 from trivet.errors import InputError
 from trivet.user_input import parse_duration
 
@@ -27,8 +27,6 @@ Flame = Annotated[
 
 
 class Export(StrEnum):
-    """The export formats."""
-
     GRAFANA = "grafana"
     PROMETHEUS = "prometheus"
 
@@ -54,7 +52,7 @@ def metrics(
             "--route, --query and --export are mutually exclusive, and --flame requires --route",
             "trivet metrics --help",
         )
-    seconds, output = int(parse_duration(since)), output_for(json)
+    seconds, output = int(parse_duration(since)), Output(json)
     _check_writable(flame)
     environment = Environment.load(env)
     if export is Export.GRAFANA:
@@ -63,10 +61,11 @@ def metrics(
         rules = environment.metrics.prometheus_rules()
         typer.echo(json_module.dumps(rules) if json else yaml.safe_dump(rules, sort_keys=False, width=1000))
     elif query:
-        _show(output, environment.metrics.query(query), text.series)
+        series = environment.metrics.query(query)
+        output.data(series, text.series(series))
     else:
         result = environment.metrics.summary(seconds, route=route)
-        _show(output, result, text.route if route else text.overview)
+        output.data(result, text.route(result) if route else text.overview(result))
         if result["routes"] and not (route or json):
             first = shlex.quote(result["routes"][0]["route"])
             output.print(f"next: trivet metrics {environment.label} --since {since} --route {first}")
@@ -80,7 +79,8 @@ def errors(env: DefaultEnv, since: Since = "1d", json: Json = False) -> None:
 
     Example: trivet debug errors production --since 2h
     """
-    _show(output_for(json), Environment.load(env).metrics.errors(int(parse_duration(since))), text.errors)
+    result = Environment.load(env).metrics.errors(int(parse_duration(since)))
+    Output(json).data(result, text.errors(result))
 
 
 def trace(
@@ -97,7 +97,7 @@ def trace(
     """
     _check_writable(flame)
     result = Environment.load(env).metrics.trace(request)
-    _show(output_for(json), result, text.request)
+    Output(json).data(result, text.request(result))
     if not (result["lines"] or result["requests"]):
         raise typer.Exit(1)
     _write_profile(flame, result)
@@ -105,7 +105,7 @@ def trace(
 
 def profile(
     env: Env,
-    url: Annotated[str, typer.Argument(metavar="URL", help="URL, or path on the main domain.")],
+    url: PageUrl,
     flame: Flame = None,
     json: Json = False,
 ) -> None:
@@ -116,19 +116,11 @@ def profile(
     Example: trivet debug profile production /sale.html --flame sale.svg
     """
     _check_writable(flame)
-    result, output = Environment.load(env).metrics.profile(url), output_for(json)
-    _show(output, result, text.request)
+    result, output = Environment.load(env).metrics.profile(url), Output(json)
+    output.data(result, text.request(result))
     if not (flame or json):
         output.print(f"next: trivet debug trace {result['environment']} {result['id']} --flame page.svg")
     _write_profile(flame, result)
-
-
-def _show(output: Output, result: Any, as_text: text.Formatter) -> None:
-    if output.json:
-        output.data(result)
-        return
-    for part in as_text(result):
-        output.print(part)
 
 
 def _check_writable(file: Path | None) -> None:

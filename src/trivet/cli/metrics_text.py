@@ -3,22 +3,20 @@
 
 from __future__ import annotations
 
-import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from rich.table import Column, Table
 from rich.text import Text
 
 from trivet.api._cli import ROUTE_COLUMNS, amount, describe_statement, period, route_cells
+from trivet.cli.output import Parts, format_short_time
 
 BARS = "▁▂▃▄▅▆▇█"
 COLUMNS = 40
 SHOWN_ROUTES, SHOWN_FRAMES, SHOWN_ITEMS = 15, 12, 5
 
 Data = dict[str, Any]
-Parts = Iterator[str | Table | Text]
-Formatter = Callable[[Any], Parts]
 
 
 def overview(result: Data) -> Parts:
@@ -151,4 +149,4 @@ def _right_column(name: str) -> Column:
 
 
 def _format_time(timestamp: float) -> str:
-    return time.strftime("%m-%d %H:%M:%S UTC", time.gmtime(timestamp))
+    return f"{format_short_time(timestamp)} UTC"

@@ -8,13 +8,11 @@ from pathlib import Path
 from typing import Annotated
 
 import typer
-from rich.table import Table
 
 from trivet.api import Environment, Mounts
 from trivet.api.types import Event
-from trivet.cli.app_access import ApplicationName, NodeName
-from trivet.cli.arguments import DefaultEnvOrBranch, EnvOrBranch, Json
-from trivet.cli.output import Output, output_for
+from trivet.cli.arguments import ApplicationName, DefaultEnvOrBranch, EnvOrBranch, Json, NodeName
+from trivet.cli.output import Output, table_of
 from trivet.cli.progress import format_event
 
 PROGRESS_INTERVAL_SECONDS = 2.0
@@ -33,15 +31,10 @@ def list_mounts(
     Example: trivet mount list production
     """
     environment = Environment.locate(env)
-    output = output_for(json)
     mounts = Mounts(environment, node=node, application=application).list()
-    if json:
-        output.data([{"path": path, "shared": shared} for path, shared in mounts.items()])
-        return
-    table = Table("mount", "scope", title=f"mounts of {environment.name}")
-    for path, shared in mounts.items():
-        table.add_row(path, "shared" if shared else "per node")
-    output.print(table)
+    rows = ((path, "shared" if shared else "per node") for path, shared in mounts.items())
+    table = table_of(("mount", "scope"), rows, title=f"mounts of {environment.name}")
+    Output(json).data([{"path": path, "shared": shared} for path, shared in mounts.items()], table)
 
 
 @app.command("download")
@@ -63,13 +56,10 @@ def download(
     Example: trivet mount download production pub/media media --exclude 'cache'
     """
     environment = Environment.locate(env)
-    output = output_for(json)
+    output = Output(json)
     mounts = Mounts(environment, node=node, application=application)
     count = mounts.download(mount, target, exclude=exclude or (), listener=_Progress(output))
-    if json:
-        output.data({"from": mount, "to": str(target), "files": count})
-    else:
-        output.print(f"{count} files: {mount} to {target}")
+    output.data({"from": mount, "to": str(target), "files": count}, f"{count} files: {mount} to {target}")
 
 
 @app.command("upload")
@@ -92,15 +82,15 @@ def upload(
     Example: trivet mount upload production pub/media media --exclude /catalog/product/cache
     """
     environment = Environment.locate(env)
-    output = output_for(json)
+    output = Output(json)
     mounts = Mounts(environment, node=node, application=application)
     started = time.monotonic()
     result = mounts.upload(mount, source, exclude=exclude or (), listener=_Progress(output))
     seconds = round(time.monotonic() - started, 1)
-    if json:
-        output.data({"from": str(source), "to": mount, "files": result.files, "sent": result.sent, "seconds": seconds})
-    else:
-        output.print(f"{result.files} files: {source} to {mount}; {result.sent} sent in {seconds:.0f} s")
+    output.data(
+        {"from": str(source), "to": mount, "files": result.files, "sent": result.sent, "seconds": seconds},
+        f"{result.files} files: {source} to {mount}; {result.sent} sent in {seconds:.0f} s",
+    )
 
 
 class _Progress:

@@ -8,18 +8,24 @@ import os
 import sys
 import time
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
 from typing import Any
 
+import typer
 from rich.console import Console, ConsoleOptions, Group, RenderableType
 from rich.segment import Segment, Segments
+from rich.table import Column, Table
 from rich.text import Text
 
+from trivet.errors import InputError
 from trivet.text import escape_controls
 
 PIPED_COLUMNS = 160
+MIB = 2**20
+FAILED = 1
+"""The exit code of a command that ran, but whose result is a failure."""
 
-Progress = Callable[[str], None]
+Parts = Iterator[str | Table | Text]
+"""The lines and tables of a text result. They are not computed if JSON is printed instead."""
 
 
 class Terminal(Console):
@@ -55,15 +61,18 @@ class Output:
         self._started = time.monotonic()
         self._is_running_shown = False
 
-    def data(self, value: Any) -> None:
-        """Print a JSON document on one line."""
-        sys.stdout.write(json_module.dumps(value, default=str) + "\n")
-        sys.stdout.flush()
+    def data(self, value: Any, text: Any = None) -> None:
+        """With ``--json``, print ``value`` on one line. Otherwise print ``text``, if any."""
+        if self.json:
+            sys.stdout.write(json_module.dumps(value, default=str) + "\n")
+            sys.stdout.flush()
+        elif text is not None:
+            self.print(text)
 
     def print(self, content: Any) -> None:
-        """Print unwrapped text or a Rich renderable."""
-        if isinstance(content, Group):
-            for part in content.renderables:
+        """Print unwrapped text, a Rich renderable or ``Parts``."""
+        if isinstance(content, Group | Iterator):
+            for part in content.renderables if isinstance(content, Group) else content:
                 self.print(part)
         elif isinstance(content, Text):
             self.terminal.print(
@@ -91,14 +100,36 @@ class Output:
             self._err.file.flush()
             self._is_running_shown = bool(text)
 
-    @contextmanager
-    def task(self, name: str) -> Iterator[Progress]:
-        """Yield a function that prints the progress of a named task."""
-        yield lambda text: self.event("progress", task=name, text=f"{name}: {text}")
+    def task(self, name: str) -> Callable[[str], None]:
+        """Return a function that prints the progress of a named task."""
+        return lambda text: self.event("progress", task=name, text=f"{name}: {text}")
+
+    def check_prompt(self, skipped: bool, preview_option: str = "") -> None:
+        """Raise InputError with ``--json``, unless an option has skipped the command's prompt."""
+        if self.json and not skipped:
+            preview = f", or {preview_option} to preview" if preview_option else ""
+            raise InputError(f"--json disables prompts: add --yes{preview}")
+
+    def confirm(self, question: str, yes: bool) -> None:
+        """Prompt unless ``yes`` is set, and abort if the user declines."""
+        self.check_prompt(yes)
+        if not yes:
+            typer.confirm(question, abort=True)
 
 
 def output_for(json: bool) -> Output:
     return Output(json)
+
+
+def table_of(columns: Iterable[str | Column], rows: Iterable[Iterable[RenderableType]], **options: Any) -> Table:
+    table = Table(*columns, **options)
+    for row in rows:
+        table.add_row(*row)
+    return table
+
+
+def format_short_time(at: float | None) -> str:
+    return "unknown" if at is None else time.strftime("%m-%d %H:%M:%S", time.gmtime(at))
 
 
 def format_journal_time(at: float | None) -> str:

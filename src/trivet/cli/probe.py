@@ -9,15 +9,15 @@ from typing import Annotated, TypeVar
 
 import typer
 
+from trivet import model
 from trivet.api import Environment, measure_capacity, measured, reported, run_probe
 from trivet.api._cli import CONTRACTS, DEFAULT_CONTRACT, PAGES, REQUEST_TIMEOUT_SECONDS, get_workload, resolve_mix
 from trivet.api.types import Capacity, CapacityStep, Event, Listener, ProbeProgress, ProbeReport, ProbeSettings
 from trivet.cli.arguments import Json
-from trivet.cli.output import Output, output_for
-from trivet.cli.progress import format_event
+from trivet.cli.output import FAILED, Output
+from trivet.cli.progress import event_listener, format_event
 from trivet.errors import InputError
 
-FAILED = 1
 ProbeRate = Annotated[
     float,
     typer.Option(
@@ -97,7 +97,7 @@ def probe(
 
     Example: trivet test probe https://shop.example --workload pages --rate 5
     """
-    output = output_for(json)
+    output = Output(json)
     settings = ProbeSettings(
         urls=tuple(urls),
         rate=rate,
@@ -155,32 +155,37 @@ def run_with_probe(
     probe: ProbeOptions,
     work: Callable[[Listener], Result],
     *,
-    listener: Listener,
     show: Callable[[Output, Result], None],
 ) -> None:
     """Run a change, under the probe unless its rate is 0, and print both results. Exit with 1 if a request failed.
 
     Args:
         work: Runs the change, and sends its events to the listener that it is passed.
-        listener: Prints the events of the change and the probe.
         show: Prints the result of the change.
     """
     if not probe:
-        show(output, reported(environment.description, work, listener=listener))
+        show(output, reported(environment.description, work, listener=event_listener(output)))
         return
-    report, result = measured(
-        environment.description,
-        probe.rate,
-        work,
-        contract=probe.contract,
-        patience=probe.patience,
-        listener=listener,
-        partial=lambda partial_report: show_probe_result(output, partial_report),
-    )
+    report, result = measure(environment.description, output, probe, work)
     show(output, result)
     show_probe_result(output, report)
     if not report.ok:
         raise typer.Exit(FAILED)
+
+
+def measure(
+    environment: model.Environment, output: Output, probe: ProbeOptions, work: Callable[[Listener], Result]
+) -> tuple[ProbeReport, Result]:
+    """Run a change under the probe, and print the events of both. If it fails, also print the probe's report."""
+    return measured(
+        environment,
+        probe.rate,
+        work,
+        contract=probe.contract,
+        patience=probe.patience,
+        listener=event_listener(output),
+        partial=lambda report: show_probe_result(output, report),
+    )
 
 
 def show_probe_result(output: Output, report: ProbeReport) -> None:
@@ -192,9 +197,9 @@ def show_probe_result(output: Output, report: ProbeReport) -> None:
 
 
 def show_report(output: Output, report: ProbeReport) -> None:
-    """Print a probe report as text."""
     total = report.total
-    output.print(f"requests {total.requests}   failed {total.failures}   {_format_counts(total.failures_by_kind)}")
+    kinds = "".join(f"{kind}: {count}  " for kind, count in total.failures_by_kind.items())
+    output.print(f"requests {total.requests}   failed {total.failures}   {kinds}")
     output.print(f"longest gap {report.longest_gap.seconds:.2f} s")
     for phase, statistics in report.phases.items():
         latency = statistics.latency_ms
@@ -217,7 +222,3 @@ def show_report(output: Output, report: ProbeReport) -> None:
         output.print(
             f"  failed at {failure.at:.1f} s: {failure.request} {failure.url}: {failure.kind}: {failure.detail}"
         )
-
-
-def _format_counts(kinds: dict[str, int]) -> str:
-    return "".join(f"{kind}: {count}  " for kind, count in kinds.items())

@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from trivet.api.types import (
     Event,
     LeaseEvent,
@@ -21,24 +23,6 @@ from trivet.api.types import (
 )
 from trivet.cli.output import Output
 from trivet.model.labels import label
-
-
-def print_event(output: Output, event: Event) -> None:
-    if output.json:
-        values = event.to_dict()
-        output.event(values.pop("event"), **values)
-    else:
-        output.event(event.kind, text=format_event(event))
-
-
-def log_listener(output: Output, kind: str) -> Listener:
-    """Return a listener that prints each log line as an event of this kind."""
-    return lambda event: output.event(kind, text=format_event(event))
-
-
-def task_listener(output: Output, name: str) -> Listener:
-    """Return a listener that prints each log line as progress of a named task."""
-    return lambda event: output.event("progress", task=name, text=f"{name}: {format_event(event)}")
 
 
 def format_event(event: Event) -> str:
@@ -65,6 +49,29 @@ def format_event(event: Event) -> str:
         case LeaseEvent() | Noted() | Logged():
             return event.text
     return event.kind
+
+
+def event_listener(output: Output, describe: Callable[[Event], str] = format_event) -> Listener:
+    """Return a listener that prints each event with all its fields as JSON, or as the line from ``describe``."""
+
+    def print_event(event: Event) -> None:
+        if output.json:
+            values = event.to_dict()
+            output.event(values.pop("event"), **values)
+        else:
+            output.event(event.kind, text=describe(event))
+
+    return print_event
+
+
+def log_listener(output: Output, kind: str) -> Listener:
+    """Return a listener that prints each log line as an event of this kind."""
+    return lambda event: output.event(kind, text=format_event(event))
+
+
+def task_listener(output: Output, name: str) -> Listener:
+    """Return a listener that prints each log line as progress of a named task."""
+    return lambda event: output.task(name)(format_event(event))
 
 
 def _node_prefix(node: str | None) -> str:

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Annotated
 
@@ -15,16 +15,11 @@ from rich.text import Text
 from trivet import model
 from trivet.api import Grid, Project, ProjectFinding, check_project, init_project, load_environment, recipe_files
 from trivet.api._cli import load_user_environment
-from trivet.cli.arguments import Json
+from trivet.cli.arguments import Json, Repository
 from trivet.cli.grid_proxy import forward_to_grid
-from trivet.cli.output import output_for
+from trivet.cli.output import Output, table_of
 
 app = typer.Typer(no_args_is_help=True, help="Check a repository, write its project files, or show its webhook.")
-
-
-@app.callback()
-def project() -> None:
-    """Check a repository, write its project files, or show its webhook."""
 
 
 @app.command()
@@ -41,23 +36,21 @@ def webhook(
     """
     forward_to_grid("", name)
     settings = Grid(name).webhook()
-    output = output_for(json)
-    if json:
-        output.data(settings)
-        return
-    table = Table(show_header=False, title=f"webhook of {settings['project']}, for {settings['origin']}")
-    table.add_row("URL", settings["address"])
-    table.add_row("content type", "application/json")
-    table.add_row("events", "push only")
-    table.add_row("secret", settings["secret"])
-    table.add_row("deploy key (read-only)", settings["deploy_key"])
-    output.print(table)
+    rows = {
+        "URL": settings["address"],
+        "content type": "application/json",
+        "events": "push only",
+        "secret": settings["secret"],
+        "deploy key (read-only)": settings["deploy_key"],
+    }
+    title = f"webhook of {settings['project']}, for {settings['origin']}"
+    Output(json).data(settings, table_of((), rows.items(), show_header=False, title=title))
 
 
 @app.command()
 def check(
     context: typer.Context,
-    directory: Annotated[Path, typer.Argument(metavar="DIR", help="Repository root.")] = Path(),
+    directory: Repository = Path(),
     environment: Annotated[
         str,
         typer.Option(help="Also run the pre-build checks of a deploy to it. An unknown name only resolves the routes."),
@@ -75,17 +68,13 @@ def check(
     Example: trivet project check ~/project --environment shop
     """
     checked = check_project(directory, environment=_resolve_environment(context, environment), domains=domain or ())
-    output = output_for(json)
-    if json:
-        output.data(checked.to_dict())
-    else:
-        output.print(format_project(checked))
+    Output(json).data(checked.to_dict(), format_project(checked))
     raise typer.Exit(0 if checked.ok else 2)
 
 
 @app.command()
 def init(
-    directory: Annotated[Path, typer.Argument(metavar="DIR", help="Repository root.")] = Path(),
+    directory: Repository = Path(),
     environment: Annotated[str, typer.Option(help="Choose the PHP version for this environment.")] = "",
     show: Annotated[bool, typer.Option("--print", help="Only print the files.")] = False,
     json: Json = False,
@@ -96,7 +85,7 @@ def init(
 
     Example: trivet project init ~/project --environment shop
     """
-    output = output_for(json)
+    output = Output(json)
     target = load_environment(environment) if environment else "production"
     if show:
         files = recipe_files(directory, environment=target)
@@ -106,10 +95,7 @@ def init(
             typer.echo("\n".join(f"# ---- {name} ----\n{text}" for name, text in files.items()), nl=False)
         return
     written = init_project(directory, environment=target)
-    if json:
-        output.data({"written": written})
-    else:
-        output.print(Text(f"wrote {', '.join(written)} in {directory}\nnext: commit them"))
+    output.data({"written": written}, Text(f"wrote {', '.join(written)} in {directory}\nnext: commit them"))
 
 
 def _resolve_environment(context: typer.Context, name: str) -> str | model.Environment:
@@ -138,13 +124,11 @@ def _format_count(findings: tuple[ProjectFinding, ...], noun: str) -> str:
     return f"{len(findings)} {noun}{'s' if len(findings) != 1 else ''}"
 
 
-def _format_findings(findings: Iterable[ProjectFinding], severity: str, style: str) -> list[Text]:
-    lines = []
+def _format_findings(findings: Iterable[ProjectFinding], severity: str, style: str) -> Iterator[Text]:
     for finding in findings:
         location = f"{finding.file}:{finding.line}" if finding.line else finding.file
         key = f" {finding.key}:" if finding.key else ""
-        lines.append(Text.assemble((f"{severity}: ", style), f"{location}:{key} {finding.message}"))
-    return lines
+        yield Text.assemble((f"{severity}: ", style), f"{location}:{key} {finding.message}")
 
 
 def _contents_table(checked: Project) -> Table:

@@ -58,9 +58,9 @@ class ProvisionCommand:
         """Create the inventory and the machines, and converge them. An existing directory resumes an earlier run.
 
         Args:
-            given: The values of the options.
-            completed: Prompts for the missing values.
-            password: Prompts for the mail relay's password, if it needs one.
+            request: The values of the options.
+            complete_request: Prompts for the missing values.
+            read_password: Prompts for the mail relay's password, if it needs one.
         """
         # Remove it from the environment: no child process needs it, and ansible-runner saves its environment to disk.
         token = os.environ.pop(TOKEN_VARIABLE, "")
@@ -89,7 +89,7 @@ class ProvisionCommand:
         if not (self.asks or self.wish.location):
             raise InputError("--location is required in non-interactive mode", "trivet init --help")
         token = self._read_token(token)
-        catalog = ProviderCatalog(token, self._print_progress)
+        catalog = ProviderCatalog(token, self.output.task("hetzner"))
         location = self.wish.location
         if not location:
             locations = ", ".join(f"{name} ({city})" for name, city in catalog.locations().items())
@@ -153,6 +153,3 @@ class ProvisionCommand:
         self.output.print(f"{'the shop' if has_application else 'the load balancer'} is at {', '.join(addresses)}")
         self.output.print(f"point {', '.join(inventory.domains)} there, and back up what {self.folder}/README.md lists")
         self.output.print(f"next: trivet {'status' if has_application else 'deploy'} {self.folder}")
-
-    def _print_progress(self, text: str) -> None:
-        self.output.event("progress", task="hetzner", text=f"hetzner: {text}")

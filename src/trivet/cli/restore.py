@@ -6,16 +6,15 @@ from __future__ import annotations
 from typing import Annotated
 
 import typer
-from rich.table import Table
 
 from trivet.api import Environment
 from trivet.api._cli import raise_if_refused
 from trivet.api.types import RestorePlan, RestoreReport, RestoreRequest
-from trivet.cli.arguments import DefaultEnv, Json, Yes
-from trivet.cli.change import PlanOnly, show_refusals
-from trivet.cli.output import Output, output_for
-from trivet.cli.progress import print_event
-from trivet.errors import InputError, TrivetError
+from trivet.cli.arguments import DefaultEnv, Json, PlanOnly, Yes
+from trivet.cli.change import format_refusals, steps_table
+from trivet.cli.output import Output, Parts
+from trivet.cli.progress import event_listener
+from trivet.errors import TrivetError
 from trivet.model.labels import label
 
 
@@ -51,43 +50,21 @@ def restore(
     trivet restore production --everything --plan
     """
     environment = Environment.load(env)
-    output = output_for(json)
+    output = Output(json)
     plan = environment.plan_restore(
         RestoreRequest(
             backup=backup, to=to, database=database, tables=table or (), files=files, into=into, everything=everything
         )
     )
-    if json and not (plan_only or yes):
-        raise InputError("--json disables prompts: add --yes, or --plan to preview")
+    output.check_prompt(plan_only or yes, "--plan")
     if plan_only or not yes:
-        _show_plan(output, plan)
+        output.data(plan.to_dict(), _format_plan(plan))
     if plan_only:
         return
     raise_if_refused(plan)
-    if not yes:
-        typer.confirm("Proceed?", abort=True)
-    _show_result(output, environment.restore(plan, listener=lambda event: print_event(output, event)))
-
-
-def _show_plan(output: Output, plan: RestorePlan) -> None:
-    if output.json:
-        output.data(plan.to_dict())
-        return
-    verification = "verified" if plan.backup.proven else "not verified: see `trivet backup verify`"
-    output.print(f"{plan.environment}: {plan.purpose}, from backup {plan.backup.id} ({verification}):")
-    for name, description in plan.steps.items():
-        output.print(f"  {label(name):<15} {description}")
-    output.print(f"customer impact: {plan.customers}")
-    if plan.kept:
-        output.print(f"replaced data will be kept: {plan.kept}")
-    show_refusals(output, plan.refusals)
-
-
-def _show_result(output: Output, report: RestoreReport) -> None:
-    if output.json:
-        output.data({"event": "done", **report.to_dict()})
-    else:
-        _print_report(output, report)
+    output.confirm("Proceed?", yes)
+    report = environment.restore(plan, listener=event_listener(output))
+    output.data({"event": "done", **report.to_dict()}, _format_report(report))
     # Ignore views: they may already have been broken in the backup.
     if lost := [item for item in report.result.get("missing", ()) if not item.startswith("view ")]:
         raise TrivetError(
@@ -95,13 +72,21 @@ def _show_result(output: Output, report: RestoreReport) -> None:
         )
 
 
-def _print_report(output: Output, report: RestoreReport) -> None:
-    output.print(f"{report.plan.purpose}: done in {report.seconds:.0f} s")
-    table = Table("step", "seconds")
-    for step, seconds in report.steps.items():
-        table.add_row(label(step), f"{seconds:.1f}")
-    output.print(table)
+def _format_plan(plan: RestorePlan) -> Parts:
+    verification = "verified" if plan.backup.proven else "not verified: see `trivet backup verify`"
+    yield f"{plan.environment}: {plan.purpose}, from backup {plan.backup.id} ({verification}):"
+    for name, description in plan.steps.items():
+        yield f"  {label(name):<15} {description}"
+    yield f"customer impact: {plan.customers}"
+    if plan.kept:
+        yield f"replaced data will be kept: {plan.kept}"
+    yield from format_refusals(plan.refusals)
+
+
+def _format_report(report: RestoreReport) -> Parts:
+    yield f"{report.plan.purpose}: done in {report.seconds:.0f} s"
+    yield steps_table(report.steps)
     if kept := report.result.get("kept") or report.plan.kept:
-        output.print(f"replaced data is kept: {kept}")
+        yield f"replaced data is kept: {kept}"
     if missing := report.result.get("missing"):
-        output.print(f"the database rejected these objects from the backup: {', '.join(missing)}")
+        yield f"the database rejected these objects from the backup: {', '.join(missing)}"

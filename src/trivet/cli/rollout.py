@@ -11,10 +11,10 @@ from rich.table import Table
 from trivet.api import Environment
 from trivet.api.types import Rotations
 from trivet.cli.arguments import DefaultEnv, Json, Yes
-from trivet.cli.change import run_rollout, stop_on_signals
-from trivet.cli.output import Output, format_journal_time, output_for
+from trivet.cli.change import ChangeCommand
+from trivet.cli.output import Output, Parts, format_journal_time
 from trivet.cli.probe import ProbeOptions, ProbeRate, ProbeWorkload
-from trivet.errors import InputError, LeaseHeld
+from trivet.errors import LeaseHeld
 from trivet.model.labels import label
 
 app = typer.Typer(
@@ -34,14 +34,8 @@ def status(env: DefaultEnv, json: Json = False) -> None:
 
     Example: trivet rollout status production
     """
-    output = output_for(json)
     rollout = Environment.load(env).rotations().status()
-    if json:
-        output.data(rollout)
-    elif not rollout:
-        output.print("no rollouts yet")
-    else:
-        _show_status(output, env, rollout)
+    Output(json).data(rollout, _format_status(env, rollout) if rollout else "no rollouts yet")
     raise typer.Exit(UNFINISHED if rollout.get("state") in ("running", "halted") else 0)
 
 
@@ -51,7 +45,7 @@ def history(env: DefaultEnv, json: Json = False) -> None:
 
     Example: trivet rollout history production
     """
-    output = output_for(json)
+    output = Output(json)
     rollouts = Environment.load(env).rotations().history()
     if json:
         output.data(rollouts)
@@ -82,12 +76,8 @@ def report(
 
     Example: trivet rollout report production
     """
-    output = output_for(json)
     files = Environment.load(env).rotations().report(journal)
-    if json:
-        output.data({"html": str(files.html), "json": str(files.json)})
-    else:
-        output.print(f"report: {files.html}")
+    Output(json).data({"html": str(files.html), "json": str(files.json)}, f"report: {files.html}")
 
 
 @app.command()
@@ -104,13 +94,12 @@ def resume(
 
     Example: trivet rollout resume production --probe 25 --workload pages
     """
-    output = output_for(json)
+    output = Output(json)
     environment = Environment.load(env)
     with environment.rotations() as rotations:
         # Fail before the probe places orders.
         rotations.check_open()
-        with stop_on_signals(output) as stop:
-            run_rollout(environment, output, rotations, Rotations.resume, stop, ProbeOptions(probe, contract))
+        ChangeCommand(environment, output, ProbeOptions(probe, contract)).run_rollout(rotations, Rotations.resume)
 
 
 @app.command()
@@ -121,11 +110,11 @@ def abort(env: DefaultEnv, yes: Yes = False, json: Json = False) -> None:
 
     Example: trivet rollout abort production
     """
-    output = output_for(json)
+    output = Output(json)
     environment = Environment.load(env)
     with environment.rotations() as rotations:
         rotations.check_open()
-        _confirm(output, yes, "Abort the rollout, and return the current node to service as it is?")
+        output.confirm("Abort the rollout, and return the current node to service as it is?", yes)
         _abort(environment, output, rotations)
 
 
@@ -137,8 +126,7 @@ def _abort(environment: Environment, output: Output, rotations: Rotations) -> No
         name = rotations.request_stop()
         output.event("stopping", text=f"asked {holder} to stop {name} at the next safe point")
     try:
-        with stop_on_signals(output) as stop:
-            run_rollout(environment, output, rotations, Rotations.abort, stop)
+        ChangeCommand(environment, output).run_rollout(rotations, Rotations.abort)
     except LeaseHeld:
         if not held_by_rollout:
             raise
@@ -156,43 +144,32 @@ def rollback(
 
     Example: trivet rollout rollback production
     """
-    output = output_for(json)
+    output = Output(json)
     environment = Environment.load(env)
     with environment.rotations() as rotations:
         rotations.check_open()
-        probe_options = ProbeOptions(probe, contract)
-        _confirm(
-            output, yes, probe_options.with_order_warning(environment, "Roll back every node that the rollout changed?")
-        )
-        with stop_on_signals(output) as stop:
-            run_rollout(environment, output, rotations, Rotations.rollback, stop, probe_options)
+        command = ChangeCommand(environment, output, ProbeOptions(probe, contract), yes=yes)
+        command.ask("Roll back every node that the rollout changed?")
+        command.run_rollout(rotations, Rotations.rollback)
 
 
-def _confirm(output: Output, yes: bool, question: str) -> None:
-    if yes:
-        return
-    if output.json:
-        raise InputError("--json disables prompts: add --yes")
-    typer.confirm(question, abort=True)
-
-
-def _show_status(output: Output, env: str, rollout: dict[str, Any]) -> None:
-    output.print(f"{rollout['change'].get('summary', '?')}: {label(rollout['state'])}")
+def _format_status(env: str, rollout: dict[str, Any]) -> Parts:
+    yield f"{rollout['change'].get('summary', '?')}: {label(rollout['state'])}"
     started = format_journal_time(rollout["began"])
-    output.print(f"  journal {rollout['id']}, started {started} UTC, last run by {rollout['owner']}")
-    output.print(f"  finished: {', '.join(rollout['finished']) or 'no node'}")
+    yield f"  journal {rollout['id']}, started {started} UTC, last run by {rollout['owner']}"
+    yield f"  finished: {', '.join(rollout['finished']) or 'no node'}"
     if rollout["current"]:
-        output.print(f"  current:  {rollout['current']}, step {label(rollout['step'])}")
+        yield f"  current:  {rollout['current']}, step {label(rollout['step'])}"
     if rollout["remaining"]:
-        output.print(f"  pending:  {', '.join(rollout['remaining'])}")
+        yield f"  pending:  {', '.join(rollout['remaining'])}"
     errors = [line["error"] for line in rollout["lines"] if line["kind"] in ("failed", "halted")]
     if rollout["state"] == "halted" and errors:
-        output.print(f"  halted:   {errors[-1]}")
+        yield f"  halted:   {errors[-1]}"
     if rollout["held_by"]:
-        output.print(f"  lease:    {rollout['held_by']}")
+        yield f"  lease:    {rollout['held_by']}"
     elif rollout["state"] in ("running", "halted"):
         if rollout["state"] == "running":
-            output.print("  the lease is not held: the process that ran the rollout has exited")
+            yield "  the lease is not held: the process that ran the rollout has exited"
         # Scaling is resumed with its own command.
         resume_command = rollout["change"].get("command")
-        output.print(f"  next:     {resume_command or f'trivet rollout resume {env}   (or rollback, or abort)'}")
+        yield f"  next:     {resume_command or f'trivet rollout resume {env}   (or rollback, or abort)'}"

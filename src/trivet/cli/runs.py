@@ -7,21 +7,21 @@ import json as json_module
 from typing import Annotated
 
 import typer
-from rich.table import Table
+from rich.table import Column, Table
 from rich.text import Text
 
 from trivet.api import Environment
 from trivet.api._cli import SHOWN_RUNS
 from trivet.api.types import RunDetails, RunSummary
-from trivet.cli.arguments import Env, Json
-from trivet.cli.output import Output, format_journal_time, output_for
+from trivet.cli.arguments import Env, Json, Limit
+from trivet.cli.output import Output, Parts, format_journal_time
 from trivet.model.labels import label
 
 
 def runs(
     env: Env,
     id: Annotated[str | None, typer.Argument(metavar="[ID]", help="Show this run and its steps.")] = None,
-    limit: Annotated[int, typer.Option(min=1, help="Maximum number to list.")] = SHOWN_RUNS,
+    limit: Limit = SHOWN_RUNS,
     json: Json = False,
 ) -> None:
     """List the deploys, rollouts, converges and other runs.
@@ -30,51 +30,45 @@ def runs(
 
     Example: trivet activity runs production --limit 5
     """
-    output = output_for(json)
+    output = Output(json)
     environment = Environment.load(env)
     if id is not None:
-        _show_run(output, environment.run_details(id))
+        run = environment.run_details(id)
+        output.data(run.to_dict(), _format_run(run))
         return
     summaries = environment.runs(limit)
-    if json:
-        output.data([item.to_dict() for item in summaries])
-    elif not summaries:
-        output.print(f"{environment.name}: no runs yet")
-    else:
-        output.print(_runs_table(summaries))
+    text = _format_runs(summaries) if summaries else f"{environment.name}: no runs yet"
+    output.data([item.to_dict() for item in summaries], text)
 
 
-def _runs_table(summaries: tuple[RunSummary, ...]) -> Table:
-    table = Table()
-    for column in ("started (UTC)", "operation", "state"):
-        table.add_column(column, overflow="fold")
-    table.add_column("seconds", justify="right")
-    table.add_column("owner", overflow="fold")
-    # Never truncate or wrap the ID: users copy it into the next command.
-    table.add_column("id", no_wrap=True, min_width=max(len(item.id) for item in summaries))
+def _format_runs(summaries: tuple[RunSummary, ...]) -> Parts:
+    table = Table(
+        *(Column(name, overflow="fold") for name in ("started (UTC)", "operation", "state")),
+        Column("seconds", justify="right"),
+        Column("owner", overflow="fold"),
+        # Never truncate or wrap the ID: users copy it into the next command.
+        Column("id", no_wrap=True, min_width=max(len(item.id) for item in summaries)),
+    )
     for item in summaries:
         seconds = "" if item.seconds is None else f"{item.seconds:.0f}"
         cells = (format_journal_time(item.began), item.what, label(item.state), seconds, item.owner, item.id)
         table.add_row(*map(Text, cells))
-    return table
+    yield table
 
 
-def _show_run(output: Output, run: RunDetails) -> None:
-    if output.json:
-        output.data(run.to_dict())
-        return
+def _format_run(run: RunDetails) -> Parts:
     item = run.summary
-    output.print(Text(f"{item.what}: {label(item.state)}"))
-    output.print(Text(f"  started {format_journal_time(item.began)} UTC, run by {item.owner}"))
+    yield Text(f"{item.what}: {label(item.state)}")
+    yield Text(f"  started {format_journal_time(item.began)} UTC, run by {item.owner}")
     if item.seconds is not None:
-        output.print(f"  took {item.seconds:.0f} s")
+        yield f"  took {item.seconds:.0f} s"
     if item.error:
-        output.print(Text(f"  failed: {item.error}"))
+        yield Text(f"  failed: {item.error}")
     if item.result:
-        output.print(Text(f"  result: {json_module.dumps(item.result)}"))
+        yield Text(f"  result: {json_module.dumps(item.result)}")
     for line in run.lines:
         if line["kind"] in ("begin", "end", "failed", "resumed", "halted"):
-            output.print(Text(f"  {format_journal_time(line['at'])}  {_format_step(line)}"))
+            yield Text(f"  {format_journal_time(line['at'])}  {_format_step(line)}")
 
 
 def _format_step(line: dict[str, object]) -> str:

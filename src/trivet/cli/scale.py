@@ -1,25 +1,27 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet web scale-out`` and ``scale-in``: add and remove web nodes."""
+"""``trivet web``: add and remove web nodes, on request or to match the load."""
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable
 from functools import partial
 from typing import Annotated
 
 import typer
-from rich.table import Table
 
 from trivet.api import Environment
-from trivet.api._cli import SCALING_STEPS, machine_of, raise_if_refused
-from trivet.api.types import ScalePlan, ScaleReport
-from trivet.cli.arguments import DefaultEnv, Json, Yes
-from trivet.cli.change import REFUSED, PlanOnly, show_refusals, stop_on_signals
-from trivet.cli.output import Output, output_for
-from trivet.cli.probe import ProbeOptions, ProbeRate, ProbeWorkload, run_with_probe
-from trivet.cli.progress import print_event
-from trivet.errors import InputError
+from trivet.api._cli import SCALING_STEPS, machine_of
+from trivet.api.types import ScalePlan, ScaleReport, StopRequest
+from trivet.cli.arguments import DefaultEnv, Json, PlanOnly, Yes
+from trivet.cli.change import ChangeCommand, format_refusals, steps_table, stop_on_signals
+from trivet.cli.output import Output, Parts
+from trivet.cli.probe import ProbeOptions, ProbeRate, ProbeWorkload
+from trivet.cli.progress import event_listener
+from trivet.errors import InputError, TrivetError
 from trivet.model.labels import label
+
+INTERVAL_SECONDS = 30
 
 
 def scale_out(
@@ -50,11 +52,10 @@ def scale_out(
     Example: trivet web scale-out production --web 2 --plan
     """
     hosts = _parse_hosts(host or [])
-    output = output_for(json)
     environment = Environment.load(env)
     make_plan = partial(environment.plan_scale_out, web, size=size, hosts=hosts)
     apply = partial(environment.scale_out, web, size=size, hosts=hosts)
-    _run(environment, output, make_plan, apply, plan=plan, yes=yes, probe=ProbeOptions(probe, contract))
+    _run(ChangeCommand(environment, Output(json), ProbeOptions(probe, contract), plan, yes), make_plan, apply)
 
 
 def scale_in(
@@ -73,14 +74,12 @@ def scale_in(
 
     Example: trivet web scale-in production --web 1 --plan
     """
-    output = output_for(json)
     environment = Environment.load(env)
     make_plan, apply = partial(environment.plan_scale_in, web), partial(environment.scale_in, web)
-    _run(environment, output, make_plan, apply, plan=plan, yes=yes, probe=ProbeOptions(probe, contract))
+    _run(ChangeCommand(environment, Output(json), ProbeOptions(probe, contract), plan, yes), make_plan, apply)
 
 
 def _parse_hosts(hosts: list[str]) -> dict[str, str]:
-    """Parse ``NAME=ADDRESS`` values into addresses by name."""
     addresses: dict[str, str] = {}
     for text in hosts:
         name, equals, address = text.partition("=")
@@ -92,60 +91,76 @@ def _parse_hosts(hosts: list[str]) -> dict[str, str]:
     return addresses
 
 
-def _run(
-    environment: Environment,
-    output: Output,
-    make_plan: Callable[..., ScalePlan],
-    apply: Callable[..., ScaleReport],
-    *,
-    plan: bool,
-    yes: bool,
-    probe: ProbeOptions,
-) -> None:
-    """Show the plan, prompt, scale, and print the result."""
-    if output.json and not (plan or yes):
-        raise InputError("--json disables prompts: add --yes, or --plan to preview")
-    scale_plan = make_plan(listener=lambda event: print_event(output, event))
-    if plan or not yes:
-        show_plan(output, scale_plan)
-    if plan:
-        raise typer.Exit(REFUSED if scale_plan.refusals else 0)
-    # Fail before the probe places orders.
-    raise_if_refused(scale_plan)
-    if not yes:
-        typer.confirm(probe.with_order_warning(environment, "Proceed?"), abort=True)
-    with stop_on_signals(output, after_step=True) as stop:
-        run_with_probe(
-            environment,
-            output,
-            probe,
-            lambda listener: apply(listener=listener, plan=scale_plan, stop=stop),
-            listener=lambda event: print_event(output, event),
-            show=show_report,
-        )
+def _run(command: ChangeCommand, make_plan: Callable[..., ScalePlan], apply: Callable[..., ScaleReport]) -> None:
+    command.check_prompt()
+    plan = make_plan(listener=event_listener(command.output))
+    command.confirm(plan, _format_plan(plan))
+    command.run(partial(apply, plan=plan), show_report)
 
 
-def show_plan(output: Output, plan: ScalePlan) -> None:
-    if output.json:
-        output.data(plan.to_dict())
-        return
+def _format_plan(plan: ScalePlan) -> Parts:
     resuming = ", resuming an earlier run" if plan.continued else ""
-    output.print(f"{plan.environment}: {plan.kind} of {len(plan.nodes)} web nodes{resuming}:")
+    yield f"{plan.environment}: {plan.kind} of {len(plan.nodes)} web nodes{resuming}:"
     for node in plan.nodes:
-        output.print(f"  {node.name}{f' at {node.address}' if node.address else ''} ({machine_of(node, plan.size)})")
+        yield f"  {node.name}{f' at {node.address}' if node.address else ''} ({machine_of(node, plan.size)})"
     for step in plan.steps:
-        output.print(f"  {label(step):<20} {SCALING_STEPS[step]}")
-    show_refusals(output, plan.refusals)
+        yield f"  {label(step):<20} {SCALING_STEPS[step]}"
+    yield from format_refusals(plan.refusals)
 
 
 def show_report(output: Output, report: ScaleReport) -> None:
-    """Print the duration of each step."""
     if output.json:
         output.data({"event": "done", "seconds": round(report.seconds, 1), "journal": str(report.journal),
                      "nodes": report.plan.names, "steps": report.steps})  # fmt: skip
         return
-    table = Table("step", "seconds", title=f"{report.plan.kind} of {', '.join(report.plan.names)}")
-    for step, seconds in report.steps.items():
-        table.add_row(label(step), f"{seconds:.1f}")
+    table = steps_table(report.steps, f"{report.plan.kind} of {', '.join(report.plan.names)}")
     table.add_row("total", f"{report.seconds:.1f}")
     output.print(table)
+
+
+def autoscale(
+    env: DefaultEnv,
+    plan: Annotated[bool, typer.Option("--plan", help="Only show the decision.")] = False,
+    watch: Annotated[bool, typer.Option("--watch", help=f"Repeat every {INTERVAL_SECONDS} s.")] = False,
+    json: Json = False,
+) -> None:
+    """Scale the web nodes to the load, without prompting.
+
+    Uses the PHP worker and CPU load, now and at this time in the last two weeks, within the limits of
+    trivet_autoscale. Skips scaling during another change. Run it with --watch as a service on a machine that has the
+    provider's credentials.
+
+    Example: trivet web autoscale production --plan
+    """
+    output = Output(json)
+    if not watch:
+        with stop_on_signals(output, after_step=True) as stop:
+            _scale_once(env, output, stop, plan=plan)
+        return
+    Environment.load(env).check_autoscale()
+    with stop_on_signals(output, after_step=True) as stop:
+        while not stop.by:
+            try:
+                _scale_once(env, output, stop, plan=plan)
+            except TrivetError as error:
+                if stop.by:
+                    raise
+                output.event("failed", style="red", text=error.message, next_command=error.next_command)
+            next_check = time.monotonic() + INTERVAL_SECONDS
+            while not stop.by and time.monotonic() < next_check:
+                time.sleep(0.2)
+
+
+def _scale_once(env: str, output: Output, stop: StopRequest, *, plan: bool) -> None:
+    environment = Environment.load(env)
+    decision = environment.plan_autoscale()
+    if output.json:
+        output.event("decided", **decision.to_dict())
+    else:
+        change = "keep" if decision.wanted == decision.web_nodes else "scale to"
+        output.print(
+            f"{environment.label}: {'would' if plan else 'will'} {change} {decision.wanted} web nodes "
+            f"(now {decision.web_nodes}): {decision.reason}"
+        )
+    if not plan:
+        environment.autoscale(decision, listener=event_listener(output), stop=stop)

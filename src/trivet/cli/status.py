@@ -20,7 +20,7 @@ from trivet import model
 from trivet.api import Environment
 from trivet.api.types import Finding, HealthReport, State
 from trivet.cli.arguments import DefaultEnv, Json
-from trivet.cli.output import output_for
+from trivet.cli.output import Output
 from trivet.errors import TrivetError
 
 COLOURS = {State.HEALTHY: "green", State.BUSY: "yellow", State.BROKEN: "bold red", State.UNKNOWN: "magenta"}
@@ -38,7 +38,7 @@ def status(
 
     Example: trivet status production --watch
     """
-    output = output_for(json)
+    output = Output(json)
     try:
         environment = Environment.load(env)
     except TrivetError as error:
@@ -48,10 +48,7 @@ def status(
     with closing(environment.watch(interval)) as reports:
         report = next(reports)
         if not watch:
-            if json:
-                output.data(report.to_dict())
-            else:
-                output.print(format_health(environment.description, report))
+            output.data(report.to_dict(), format_health(environment.description, report))
             raise typer.Exit(report.state.exit_code)
         if json:
             for update in chain([report], reports):
@@ -63,18 +60,11 @@ def status(
 
 def format_health(environment: model.Environment, report: HealthReport) -> Group:
     """Format a table of services by node, followed by the unhealthy findings and the notes."""
-    table = Table(
-        "service",
-        *(node.name for node in environment.machines),
-        "overall",
-        title=f"{environment.name}: {report.state.value}",
-    )
+    names = [node.name for node in environment.machines]
+    table = Table("service", *names, "overall", title=f"{environment.name}: {report.state.value}")
     for service in report.services:
-        cells = []
-        for name in (*(node.name for node in environment.machines), None):
-            state = report.of(service, name)
-            cells.append(Text(state.value, style=COLOURS[state]))
-        table.add_row(service, *cells)
+        states = (report.of(service, name) for name in (*names, None))
+        table.add_row(service, *(Text(state.value, style=COLOURS[state]) for state in states))
     problems = _merge_findings(item for item in report.findings if item.state is not State.HEALTHY)
     lines = [line for item in problems for line in _finding_lines(item, item.state.value, COLOURS[item.state])]
     notes = [line for item in _merge_findings(report.notes) for line in _finding_lines(item, "note", "dim")]

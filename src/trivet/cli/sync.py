@@ -11,14 +11,10 @@ import typer
 from trivet.api import Environment
 from trivet.api._cli import RULES_FILE
 from trivet.api.types import PreparedSync
-from trivet.cli.arguments import Json, Yes
-from trivet.cli.change import PlanOnly
-from trivet.cli.output import Output, output_for
+from trivet.cli.arguments import Json, PlanOnly, Relationship, Yes
+from trivet.cli.output import MIB, Output, Parts
 from trivet.cli.progress import log_listener
-from trivet.errors import InputError
 from trivet.signals import interrupt_on_termination
-
-MIB = 1024 * 1024
 
 
 def synchronize(
@@ -26,11 +22,9 @@ def synchronize(
     source: Annotated[str, typer.Option("--from", metavar="SOURCE", help="Environment to copy from.")],
     database: Annotated[bool, typer.Option("--database", help="Copy the database (default).")] = False,
     media: Annotated[bool, typer.Option("--media", help="Copy the media files.")] = False,
-    project: Annotated[Path, typer.Option("--project", metavar="DIR", help=f"Repository with {RULES_FILE}.")] = Path(),
+    project: Annotated[Path, typer.Option(metavar="DIR", help=f"Repository with {RULES_FILE}.")] = Path(),
     uncleaned: Annotated[bool, typer.Option("--no-sanitize", help="Keep personal data.")] = False,
-    relationship: Annotated[
-        str, typer.Option("--relationship", "-r", metavar="NAME", help="Database relationship.")
-    ] = "database",
+    relationship: Relationship = "database",
     backup: Annotated[
         str,
         typer.Option(metavar="ID", help="Copy the database from this backup, or `latest`."),
@@ -46,9 +40,8 @@ def synchronize(
 
     Example: trivet sync staging --from production --database --media --project ~/shop
     """
-    output = output_for(json)
-    if json and not (plan or yes):
-        raise InputError("--json disables prompts: add --yes, or --plan to preview")
+    output = Output(json)
+    output.check_prompt(plan or yes, "--plan")
     origin, environment = Environment.load(source), Environment.load(target)
     prepared = environment.plan_sync(
         origin,
@@ -60,33 +53,24 @@ def synchronize(
         backup=backup,
     )
     if plan or not yes:
-        _show_plan(output, environment.name, prepared)
+        output.data(prepared.to_dict(), _format_plan(environment.name, prepared))
     if plan:
         return
-    if not yes:
-        typer.confirm(f"Replace the data of {environment.name}?", abort=True)
+    output.confirm(f"Replace the data of {environment.name}?", yes)
     with interrupt_on_termination():
         result = prepared.apply(listener=log_listener(output, "progress"))
-    if json:
-        output.data(result)
-    else:
-        output.print(f"synced {environment.name} in {result['seconds']:.0f} s")
+    output.data(result, f"synced {environment.name} in {result['seconds']:.0f} s")
 
 
-def _show_plan(output: Output, target: str, plan: PreparedSync) -> None:
-    if output.json:
-        output.data(plan.to_dict())
-        return
-    output.print(f"{target}: {plan.summary}")
+def _format_plan(target: str, plan: PreparedSync) -> Parts:
+    yield f"{target}: {plan.summary}"
     if plan.database_bytes is not None:
-        output.print(f"  the database, {plan.database_bytes / MIB:.0f} MiB, replaces the existing one")
+        yield f"  the database, {plan.database_bytes / MIB:.0f} MiB, replaces the existing one"
     for table, rule in plan.sanitized_tables:
-        output.print(f"    {table}: {rule}")
+        yield f"    {table}: {rule}"
     if plan.suspicious_columns:
-        output.print(
-            f"  no rule covers these columns, which may hold personal data: {', '.join(plan.suspicious_columns)}"
-        )
+        yield f"  no rule covers these columns, which may hold personal data: {', '.join(plan.suspicious_columns)}"
     for mount in plan.mounts:
-        output.print(f"  the files of {mount} are copied, overwriting files of the same name")
+        yield f"  the files of {mount} are copied, overwriting files of the same name"
     for command in plan.commands:
-        output.print(f"  then: {command}")
+        yield f"  then: {command}"

@@ -7,13 +7,12 @@ import sys
 from typing import Annotated
 
 import typer
-from rich.table import Table
 
 from trivet.api import Variables
 from trivet.api._cli import CRYPT_KEY
 from trivet.cli.arguments import DefaultEnvOrBranch, EnvOrBranch, Json
 from trivet.cli.grid_proxy import forward_to_grid
-from trivet.cli.output import Output, output_for
+from trivet.cli.output import Output, table_of
 from trivet.cli.parsing import NegativeNumberCommand
 from trivet.errors import InputError
 from trivet.user_input import MAX_INPUT_BYTES, MAX_INPUT_MIB, NotUtf8Error, decode_value
@@ -40,7 +39,7 @@ def list_variables(env: DefaultEnvOrBranch, json: Json = False) -> None:
     """
     forward_to_grid(env)
     variables = Variables(env)
-    output = output_for(json)
+    output = Output(json)
     items = variables.all().values()
     if json:
         output.data(
@@ -55,10 +54,8 @@ def list_variables(env: DefaultEnvOrBranch, json: Json = False) -> None:
             ]
         )
         return
-    table = Table("variable", "value", "from", title=f"variables of {variables.environment_name}")
-    for item in items:
-        table.add_row(item.name, HIDDEN if item.sensitive else item.value, item.origin)
-    output.print(table)
+    rows = ((item.name, HIDDEN if item.sensitive else item.value, item.origin) for item in items)
+    output.print(table_of(("variable", "value", "from"), rows, title=f"variables of {variables.environment_name}"))
 
 
 @app.command("get")
@@ -70,7 +67,7 @@ def get(env: EnvOrBranch, name: VariableName, json: Json = False) -> None:
     forward_to_grid(env)
     value = Variables(env).get(name)
     if json:
-        output_for(json).data({"name": name, "value": value})
+        Output(json).data({"name": name, "value": value})
     else:
         typer.echo(value)
 
@@ -97,11 +94,10 @@ def set_variable(
     if value is None and sensitive and not new_value:
         raise InputError(f"the value of {name} is empty; nothing was set", 'to set an empty value, pass "" as VALUE')
     changed = variables.set(name, new_value, sensitive=sensitive)
-    _show_result(output_for(json), variables, {"name": name, "changed": changed}, "set" if changed else "unchanged")
+    output = Output(json)
+    _show_result(output, variables, name, "set" if changed else "unchanged", changed=changed)
     if name == CRYPT_KEY and not json:
-        output_for(json).print(
-            f"an already deployed Magento keeps its key; to change it: trivet magento key {env} FILE"
-        )
+        output.print(f"an already deployed Magento keeps its key; to change it: trivet magento key {env} FILE")
 
 
 @app.command("delete")
@@ -113,7 +109,7 @@ def delete(env: EnvOrBranch, name: VariableName, json: Json = False) -> None:
     forward_to_grid(env)
     variables = Variables(env)
     variables.delete(name)
-    _show_result(output_for(json), variables, {"name": name, "changed": True}, "removed")
+    _show_result(Output(json), variables, name, "removed", changed=True)
 
 
 def _read_value(name: str, *, hidden: bool) -> str:
@@ -128,10 +124,6 @@ def _read_value(name: str, *, hidden: bool) -> str:
         raise InputError(f"standard input, {error}") from error
 
 
-def _show_result(output: Output, variables: Variables, values: dict[str, object], outcome: str) -> None:
-    if output.json:
-        output.data(values)
-        return
-    output.print(f"{values['name']} of {variables.environment_name}: {outcome}")
-    if values["changed"]:
-        output.print(f"next: {variables.apply_command(str(values['name']))}")
+def _show_result(output: Output, variables: Variables, name: str, outcome: str, *, changed: bool) -> None:
+    next_command = f"\nnext: {variables.apply_command(name)}" if changed else ""
+    output.data({"name": name, "changed": changed}, f"{name} of {variables.environment_name}: {outcome}{next_command}")

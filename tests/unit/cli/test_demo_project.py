@@ -11,7 +11,7 @@ from unittest.mock import Mock
 import pytest
 
 from trivet.cli import demo, demo_project
-from trivet.cli.output import output_for
+from trivet.cli.output import Output
 from trivet.errors import InputError
 from trivet.machines.lab import Lab
 from trivet.model import Environment
@@ -90,7 +90,7 @@ def test_bad_input_removes_no_lab(removed: list[str], tmp_path: Path) -> None:
 
 
 def test_the_demo_prints_address_hosts_line_and_login(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    demo_project.show_access(lab_inventory(tmp_path / "shop", {}), "a1secret", output_for(False))
+    demo_project.show_access(lab_inventory(tmp_path / "shop", {}), "a1secret", Output(False))
     printed = " ".join(capsys.readouterr().out.split())
     assert f"/etc/hosts: 192.0.2.21 {DOMAIN}" in printed
     assert f"https://{DOMAIN}/admin/ user admin password a1secret" in printed

@@ -1,22 +1,22 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet lock clean``: list and remove stale flags."""
+"""``trivet lock``: remove stale flags, or run a program under the environment's lease."""
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterable
 from typing import Annotated
 
 import typer
-from rich.table import Table
+from rich.table import Column, Table
 from rich.text import Text
 
-from trivet.api import Environment
+from trivet.api import Environment, run_exclusively
 from trivet.api.types import Cleaned, StaleFlag, StaleFlags
-from trivet.cli.arguments import DefaultEnv, Json, Yes
-from trivet.cli.output import Output, output_for
-from trivet.errors import InputError, TrivetError
+from trivet.cli.arguments import DefaultEnv, Env, Json, Yes
+from trivet.cli.output import Output, format_short_time
+from trivet.errors import TrivetError
 from trivet.model.labels import label
+from trivet.signals import interrupt_on_termination
 
 FLAGS_REMAIN = 1
 
@@ -36,10 +36,9 @@ def clean(
 
     Example: trivet lock clean production --plan
     """
-    output = output_for(json)
+    output = Output(json)
     environment = Environment.load(env)
-    if json and not (yes or plan):
-        raise InputError("--json disables prompts: add --yes, or --plan to preview")
+    output.check_prompt(yes or plan, "--plan")
     stale = environment.left_behind(owner=owner, expired=expired)
     show_flags(output, stale)
     if plan:
@@ -47,8 +46,7 @@ def clean(
     environment.check_clean(stale, force=force)
     if not stale.flags:
         _exit(stale.silent, 0)
-    if not yes:
-        typer.confirm("Remove these flags?", abort=True)
+    output.confirm("Remove these flags?", yes)
     cleaned = environment.clean(stale, force=force)
     show_cleaned(output, cleaned)
     if cleaned.problems or cleaned.left:
@@ -93,33 +91,51 @@ def show_cleaned(output: Output, cleaned: Cleaned) -> None:
         ("still set", cleaned.left),
     ):
         for flag in flags:
-            until = f" at {_format_time(flag.expires)} UTC" if flag.ending else ""
+            until = f" at {format_short_time(flag.expires)} UTC" if flag.ending else ""
             output.print(
                 Text(f"{outcome}{until}: {flag.node or 'cluster'}: {flag.kind} {flag.subject} of {flag.owner}")
             )
 
 
 def _flags_table(title: str, flags: Iterable[StaleFlag]) -> Table:
-    table = Table("node", title=f"{title} (times in UTC)")
-    for column in ("flag", "owner"):
-        # Never truncate the owner: it is the value for --owner.
-        table.add_column(column, overflow="fold")
-    for column in ("since", "expires", "in use"):
-        table.add_column(column)
+    # Never truncate the owner: it is the value for --owner.
+    folded = (Column(name, overflow="fold") for name in ("flag", "owner"))
+    table = Table("node", *folded, "since", "expires", "in use", title=f"{title} (times in UTC)")
     for flag in flags:
-        expires = _format_time(flag.expires) + (" (expired)" if flag.expired else "")
+        expires = format_short_time(flag.expires) + (" (expired)" if flag.expired else "")
         in_use = "ends automatically" if flag.ending else "yes: lease" if flag.leased else "no"
         cells = (
             flag.node or "cluster",
             f"{flag.kind}: {flag.what}",
             flag.owner,
-            _format_time(flag.since),
+            format_short_time(flag.since),
             expires,
             in_use,
         )
-        table.add_row(*(Text(cell) for cell in cells))
+        table.add_row(*map(Text, cells))
     return table
 
 
-def _format_time(seconds: float | None) -> str:
-    return "unknown" if seconds is None else time.strftime("%m-%d %H:%M:%S", time.gmtime(seconds))
+def exclusive(
+    env: Env,
+    command: Annotated[list[str], typer.Argument(metavar="-- COMMAND…", help="Program and arguments.")],
+    purpose: Annotated[str, typer.Option(help="Reason, shown when a change is refused.")] = "",
+    hands_off: Annotated[bool, typer.Option("--pause-repairs", help="Also pause the agents' repairs.")] = False,
+) -> None:
+    """Run a program while holding the environment's lease.
+
+    Changes are refused until it exits. The program is stopped if the lease is lost. Exits with the program's code.
+
+    Example: trivet lock run production --purpose "nightly backup" -- /usr/local/bin/backup --full
+    """
+    output = Output(False)
+    # A program must not outlive the lease that it runs under.
+    with interrupt_on_termination():
+        code = run_exclusively(
+            Environment.load(env).description,
+            command,
+            purpose or f"running {command[0]}",
+            hands_off=hands_off,
+            tell=lambda text: output.event("lease", text=text),
+        )
+    raise typer.Exit(code)
