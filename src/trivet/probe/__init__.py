@@ -4,8 +4,7 @@
 from __future__ import annotations
 
 from trivet.probe.background import BackgroundProbe
-from trivet.probe.errors import ProbeError
-from trivet.probe.failures import FailureKind
+from trivet.probe.failures import FailureKind, ProbeError
 from trivet.probe.probe import Probe
 from trivet.probe.report import LiveStats, ProbeReport
 from trivet.probe.settings import ProbeSettings

@@ -54,26 +54,19 @@ async def _run(settings: ProbeSettings, events: TextIO, control: bool) -> ProbeR
 
     probe = Probe(settings, listen)
     loop = asyncio.get_running_loop()
+    received: set[int] = set()
+
+    def on_signal(number: int) -> None:
+        if number in received:
+            probe.hurry()
+        received.add(number)
+        probe.stop()
+
     for number in (signal.SIGINT, signal.SIGTERM):
-        loop.add_signal_handler(number, _SignalHandler(probe))
+        loop.add_signal_handler(number, on_signal, number)
     if control:
-        follow = threading.Thread(target=_read_commands, args=(loop, probe), daemon=True)
-        follow.start()
+        threading.Thread(target=_read_commands, args=(loop, probe), daemon=True).start()
     return await probe.run()
-
-
-class _SignalHandler:
-    """Signal handler: the first signal stops the load, and the second also skips the waiting."""
-
-    def __init__(self, probe: Probe) -> None:
-        self._probe = probe
-        self._interrupted = False
-
-    def __call__(self) -> None:
-        if self._interrupted:
-            self._probe.hurry()
-        self._interrupted = True
-        self._probe.stop()
 
 
 def _read_commands(loop: asyncio.AbstractEventLoop, probe: Probe) -> None:

@@ -8,14 +8,13 @@ import json
 import os
 import subprocess
 import sys
-import time
 from dataclasses import replace
 from pathlib import Path
-from types import TracebackType
-from typing import Any, Self
+from typing import Self
 
+from trivet.node.common.wait import attempts
 from trivet.probe.arguments import to_arguments
-from trivet.probe.errors import ProbeError
+from trivet.probe.failures import ProbeError
 from trivet.probe.report import Json, LiveStats, ProbeReport
 from trivet.probe.settings import ProbeSettings
 
@@ -108,33 +107,28 @@ class BackgroundProbe:
         except subprocess.TimeoutExpired:
             self._kill()
         self._read_events()
-        try:
-            if self._report is None:
-                raise ProbeError(f"the probe exited without a report: {self._last_error()}")
-        finally:
-            self._release()
+        self._release()
+        if self._report is None:
+            raise ProbeError(f"the probe exited without a report: {self._last_error()}")
         return self._report
 
     def __enter__(self) -> Self:
         self.start()
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def __exit__(self, kind: type[BaseException] | None, *_error: object) -> None:
         if self._process is not None:
             self.stop(hurry=kind is not None)
 
     def _wait_for_start(self) -> None:
-        deadline = time.monotonic() + START_SECONDS + self._settings.timeout
-        while not self._started:
+        for _ in attempts(START_SECONDS + self._settings.timeout, POLL_SECONDS):
             ended = not self.running
             self._read_events()
             if self._started:
                 return
-            if ended or time.monotonic() > deadline:
-                raise ProbeError(f"the probe did not start: {self._last_error()}")
-            time.sleep(POLL_SECONDS)
+            if ended:
+                break
+        raise ProbeError(f"the probe did not start: {self._last_error()}")
 
     def _read_events(self) -> None:
         with self.events.open("rb") as lines:
@@ -146,16 +140,15 @@ class BackgroundProbe:
                 self._handle_event(json.loads(line))
 
     def _handle_event(self, event: Json) -> None:
-        values: dict[str, Any] = {name: value for name, value in event.items() if name != "event"}
-        match event["event"]:
+        match event.pop("event"):
             case "started":
                 self._started = True
             case "live":
-                self._live = LiveStats(**values)
+                self._live = LiveStats(**event)
             case "mark":
-                self._live = replace(self._live, phase=values["phase"])
+                self._live = replace(self._live, phase=event["phase"])
             case "report":
-                self._report = ProbeReport.from_json(values["report"])
+                self._report = ProbeReport.from_json(event["report"])
 
     def _command(self, line: str) -> None:
         if self._process is None or self._process.stdin is None:
@@ -184,5 +177,4 @@ class BackgroundProbe:
 def _python_path() -> str:
     """Return a PYTHONPATH with which the child imports this same package, even from an uninstalled checkout."""
     package_root = str(Path(__file__).resolve().parents[2])
-    inherited = os.environ.get("PYTHONPATH", "")
-    return os.pathsep.join(part for part in (package_root, inherited) if part)
+    return os.pathsep.join(filter(None, (package_root, os.environ.get("PYTHONPATH"))))

@@ -63,7 +63,6 @@ class Capacity:
         return bool(self.steps) and not self.steps[-1].passed
 
     def to_json(self) -> dict[str, Any]:
-        """Return the results as JSON data."""
         best = self.best
         return {
             "rate": best.rate if best else None,

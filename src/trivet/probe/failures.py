@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The kinds of request failure, and the exception that carries one."""
+"""Failures of a request, and of the probe itself."""
 
 from __future__ import annotations
 
 from enum import StrEnum
+
+from trivet.errors import TrivetError
 
 
 class FailureKind(StrEnum):
@@ -33,3 +35,11 @@ class RequestFailed(Exception):
         super().__init__(f"{kind}: {detail}")
         self.kind = kind
         self.detail = detail
+
+
+def bad_body(detail: str) -> RequestFailed:
+    return RequestFailed(FailureKind.BAD_BODY, detail)
+
+
+class ProbeError(TrivetError):
+    """The probe could not start or its process died, so there is no result for the shop."""

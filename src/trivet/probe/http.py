@@ -60,7 +60,6 @@ class Endpoint:
     def request(
         self, method: str, target: str, headers: dict[str, str], body: bytes = b"", *, keep_alive: bool
     ) -> bytes:
-        """Serialize a request to this endpoint."""
         fields = {"Host": self.authority, "User-Agent": "trivet-probe", **headers}
         if not keep_alive:
             fields["Connection"] = "close"

@@ -135,9 +135,7 @@ class ClientPool:
             client.close()
 
     def _take(self) -> VirtualClient:
-        if self._idle:
-            return self._idle.popleft()
-        return self._new_client()
+        return self._idle.popleft() if self._idle else self._new_client()
 
     def _new_client(self) -> VirtualClient:
         return VirtualClient(self.endpoint, self._new_session(), self._keep_alive, self._connect_timeout)

@@ -9,27 +9,20 @@ import itertools
 import random
 from collections.abc import Callable, Coroutine
 from dataclasses import asdict
-from functools import partial
 
-from trivet.probe.errors import ProbeError
-from trivet.probe.failures import FailureKind, RequestFailed
+from trivet.probe.failures import FailureKind, ProbeError, RequestFailed
 from trivet.probe.http import Endpoint
 from trivet.probe.load import ClientPool
-from trivet.probe.orders import AcknowledgedOrder
-from trivet.probe.recorder import Recorder, RequestOutcome
-from trivet.probe.report import Failure, Json, LiveStats, Orders, ProbeReport, Second
+from trivet.probe.recorder import Recorder, RequestOutcome, milliseconds
+from trivet.probe.report import Failure, Json, Orders, ProbeReport, Second
 from trivet.probe.settings import ProbeSettings
 from trivet.probe.verify import OrderVerifier
-from trivet.probe.workload import Application, Discovery
+from trivet.probe.workload import AcknowledgedOrder, Application, Discovery
 from trivet.probe.workloads import get_workload
 
 Listener = Callable[[Json], None]
 
 MAX_FAILURE_EVENTS = 10_000
-
-
-def _ignore(_event: Json) -> None:
-    pass
 
 
 class Probe:
@@ -39,7 +32,7 @@ class Probe:
     and report.
     """
 
-    def __init__(self, settings: ProbeSettings, listener: Listener = _ignore) -> None:
+    def __init__(self, settings: ProbeSettings, listener: Listener = lambda _event: None) -> None:
         self._settings = settings
         self._workload = get_workload(settings.contract)
         self._listener = listener
@@ -55,11 +48,6 @@ class Probe:
         self._lag = 0.0
         self._timer: asyncio.TimerHandle | None = None
         self._crash: BaseException | None = None
-
-    @property
-    def live(self) -> LiveStats:
-        """The current statistics."""
-        return self._recorder.live(self._now(), len(self._in_flight), self._state)
 
     def mark(self, phase: str) -> None:
         """Assign requests scheduled from now on to `phase`."""
@@ -98,8 +86,7 @@ class Probe:
             self._launch_due()
             await self._stopped.wait()
             ended = await self._drain()
-            seconds = self._recorder.finish(ended)
-            self._emit_seconds(seconds)
+            self._emit_seconds(self._recorder.finish(ended))
             if self._crash is not None:
                 raise ProbeError(f"the probe itself failed: {self._crash!r}") from self._crash
             self._state = "verifying"
@@ -158,42 +145,32 @@ class Probe:
 
     async def _send_request(self, due: float, phase: str, operation: str, pool: ClientPool) -> None:
         deadline = self._start + due + self._settings.timeout
-        count = partial(self._count, url=pool.endpoint.url, phase=phase, due=due)
+        url = pool.endpoint.url
         # All requests have the same timeout and the semaphore is FIFO, so this wait also ends by the deadline.
         await self._slots.acquire()
 
         def note_order(number: int, key: str) -> None:
-            order = AcknowledgedOrder(number, key, due, phase, pool.endpoint.url)
+            order = AcknowledgedOrder(number, key, due, phase, url)
             self._application.ledger.acknowledged[number] = order
             self._emit("order", order=number, key=key, at=round(due, 3))
 
         client, assigned = pool.assign(operation)
         exchange = self._application.exchange(assigned, client.session, note_order)
+
+        def count(kind: FailureKind | None = None, detail: str = "") -> None:
+            outcome = RequestOutcome(exchange.kind, url, phase, due, self._now(), client.node, kind, detail)
+            if (failure := self._recorder.add(outcome)) is not None:
+                self._emit_failure(failure)
+
         try:
             await client.perform(exchange, deadline)
         except RequestFailed as error:
-            count(kind=exchange.kind, node=client.node, failure=error.kind, detail=error.detail)
+            count(error.kind, error.detail)
         else:
-            count(kind=exchange.kind, node=client.node)
+            count()
         finally:
             pool.release(client)
             self._slots.release()
-
-    def _count(
-        self,
-        *,
-        kind: str,
-        url: str,
-        phase: str,
-        due: float,
-        node: str | None,
-        failure: FailureKind | None = None,
-        detail: str = "",
-    ) -> None:
-        outcome = RequestOutcome(kind, url, phase, due, self._now(), node, failure, detail)
-        counted = self._recorder.add(outcome)
-        if counted is not None:
-            self._emit_failure(counted)
 
     async def _drain(self) -> float:
         """Wait for in-flight requests. Return when the load stopped, in seconds from the start."""
@@ -217,8 +194,7 @@ class Probe:
         task, hurried = asyncio.create_task(coroutine), asyncio.create_task(self._hurried.wait())
         await asyncio.wait((task, hurried), return_when=asyncio.FIRST_COMPLETED)
         hurried.cancel()
-        if not task.done():
-            task.cancel()
+        task.cancel()
         with contextlib.suppress(asyncio.CancelledError):
             await task
 
@@ -226,7 +202,7 @@ class Probe:
         goal = self._workload.journey.goal if self._workload.journey else ""
         for order, kind, detail in verifier.losses():
             outcome = RequestOutcome(goal, order.url, order.phase, order.due, order.due, None, kind, detail)
-            self._emit_failure(self._recorder.add_late(outcome))
+            self._emit_failure(self._recorder.add_failure(outcome))
 
     def _report(self, ended: float, orders: Orders) -> ProbeReport:
         recorder = self._recorder
@@ -237,16 +213,16 @@ class Probe:
             rate=self._settings.rate,
             urls=self._settings.urls,
             total=recorder.total.figures(),
-            kinds={str(kind): group.figures() for kind, group in recorder.kinds.items()},
+            kinds={kind: group.figures() for kind, group in recorder.kinds.items()},
             phases={phase: group.figures() for phase, group in recorder.phases.items()},
             marks=tuple(recorder.marks),
             failures=tuple(recorder.failures),
-            longest_gap=recorder.longest_gap,
-            gateway_gaps=recorder.gateway_gaps,
+            longest_gap=recorder.gaps.longest_gap,
+            gateway_gaps={url: tracker.longest_gap for url, tracker in recorder.gateway_gaps.items()},
             timeline=tuple(recorder.timeline),
             orders=orders if self._workload.described.orders else None,
             served_by=dict(recorder.served_by),
-            own_lag_ms=round(self._lag * 1000, 3),
+            own_lag_ms=milliseconds(self._lag),
             unfinished=self._sent - recorder.total.requests,
         )
 
@@ -254,7 +230,7 @@ class Probe:
         while True:
             await asyncio.sleep(1.0)
             self._emit_seconds(self._recorder.tick(self._now()))
-            self._emit("live", **asdict(self.live))
+            self._emit("live", **asdict(self._recorder.live(self._now(), len(self._in_flight), self._state)))
 
     def _now(self) -> float:
         """Return the seconds since the load started."""

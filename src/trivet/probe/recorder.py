@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 
 from trivet.probe.failures import FailureKind
-from trivet.probe.report import Failure, Gap, Latency, LiveStats, Mark, RequestStats, Second
+from trivet.probe.report import Failure, Latency, LiveStats, Mark, RequestStats, Second
 from trivet.probe.stats import GapTracker, LatencyHistogram, nearest_rank
 
 MAX_REPORTED_FAILURES = 50
@@ -54,8 +54,6 @@ class _OpenSecond:
 
 
 class Recorder:
-    """Aggregates outcomes into the statistics of a report."""
-
     def __init__(self, urls: Iterable[str], phase: str, timeout: float) -> None:
         """Every request is assumed to finish within `timeout` seconds of its scheduled start."""
         self.started = datetime.now(UTC)
@@ -68,8 +66,8 @@ class Recorder:
         self.timeline: list[Second] = []
         self._open: dict[int, _OpenSecond] = {}
         self._timeout = timeout
-        self._gap = GapTracker()
-        self._gaps = {url: GapTracker() for url in urls}
+        self.gaps = GapTracker()
+        self.gateway_gaps = {url: GapTracker() for url in urls}
         self._recent: list[float] = []
         self._recent_p99 = 0.0
 
@@ -82,7 +80,6 @@ class Recorder:
         return self.marks[-1].phase
 
     def mark(self, phase: str, at: float) -> None:
-        """Assign requests scheduled from now on to `phase`."""
         self.marks.append(Mark(phase, round(at, 3)))
         self.phases.setdefault(phase, _Group())
 
@@ -99,18 +96,32 @@ class Recorder:
         self._recent.append(latency)
         if outcome.failure is not None:
             second.failures += 1
-            return self._fail(outcome, outcome.failure)
+            return self.add_failure(outcome)
         second.latencies.append(latency)
         for group in groups:
             group.latency.add(latency)
-        self._gap.success(outcome.finished)
-        self._gaps[outcome.url].success(outcome.finished)
+        self.gaps.success(outcome.finished)
+        self.gateway_gaps[outcome.url].success(outcome.finished)
         return None
 
-    def add_late(self, outcome: RequestOutcome) -> Failure:
-        """Count a failure for a request that was already counted as a success, such as an order found to be lost."""
+    def add_failure(self, outcome: RequestOutcome) -> Failure:
+        """Count the failure of a request that was already counted, even as a success, such as a lost order."""
         assert outcome.failure is not None
-        return self._fail(outcome, outcome.failure)
+        for group in self._groups(outcome.kind, outcome.phase):
+            group.failures[outcome.failure] += 1
+        failure = Failure(
+            at=round(outcome.due, 3),
+            time=(self.started + timedelta(seconds=outcome.due)).isoformat(timespec="milliseconds"),
+            request=outcome.kind,
+            url=outcome.url,
+            kind=outcome.failure,
+            detail=outcome.detail,
+            node=outcome.node,
+            phase=outcome.phase,
+        )
+        if len(self.failures) < MAX_REPORTED_FAILURES:
+            self.failures.append(failure)
+        return failure
 
     def tick(self, now: float) -> list[Second]:
         """Update the live p99 and return the newly completed timeline entries. Call once a second."""
@@ -120,8 +131,8 @@ class Recorder:
 
     def finish(self, now: float) -> list[Second]:
         """Return the remaining timeline entries. Call after every request has been counted."""
-        for gap in (self._gap, *self._gaps.values()):
-            gap.finish(now)
+        for tracker in (self.gaps, *self.gateway_gaps.values()):
+            tracker.finish(now)
         return self._close(float("inf"))
 
     def live(self, now: float, in_flight: int, state: str) -> LiveStats:
@@ -135,33 +146,8 @@ class Recorder:
             state=state,
         )
 
-    @property
-    def longest_gap(self) -> Gap:
-        return _gap(self._gap)
-
-    @property
-    def gateway_gaps(self) -> dict[str, Gap]:
-        return {url: _gap(tracker) for url, tracker in self._gaps.items()}
-
     def _groups(self, kind: str, phase: str) -> tuple[_Group, _Group, _Group]:
         return self.total, self.kinds.setdefault(kind, _Group()), self.phases[phase]
-
-    def _fail(self, outcome: RequestOutcome, kind: FailureKind) -> Failure:
-        for group in self._groups(outcome.kind, outcome.phase):
-            group.failures[kind] += 1
-        failure = Failure(
-            at=round(outcome.due, 3),
-            time=(self.started + timedelta(seconds=outcome.due)).isoformat(timespec="milliseconds"),
-            request=outcome.kind,
-            url=outcome.url,
-            kind=kind,
-            detail=outcome.detail,
-            node=outcome.node,
-            phase=outcome.phase,
-        )
-        if len(self.failures) < MAX_REPORTED_FAILURES:
-            self.failures.append(failure)
-        return failure
 
     def _close(self, before: float) -> list[Second]:
         closed = []
@@ -172,7 +158,3 @@ class Recorder:
             closed.append(Second(number, second.phase, second.requests, second.failures, p50, p99))
         self.timeline += closed
         return closed
-
-
-def _gap(tracker: GapTracker) -> Gap:
-    return Gap(round(tracker.longest, 3), round(tracker.since, 3))

@@ -1,16 +1,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Response checks shared by all workloads."""
+"""Accept headers and response checks shared by the workloads."""
 
 from __future__ import annotations
 
 import json
 from typing import Any, TypeVar
 
-from trivet.probe.failures import FailureKind, RequestFailed
+from trivet.probe.failures import FailureKind, RequestFailed, bad_body
 from trivet.probe.http import Response
 
 Value = TypeVar("Value", dict[str, Any], list[Any], str, int)
 
+HTML = {"Accept": "text/html"}
+JSON_ONLY = {"Accept": "application/json"}
 _KINDS = {3: FailureKind.STATUS_3XX, 4: FailureKind.STATUS_4XX}
 
 
@@ -30,7 +32,7 @@ def read_json(response: Response, expected: type[Value]) -> Value:
     except ValueError:
         value = None
     if not isinstance(value, expected) or isinstance(value, bool):
-        raise RequestFailed(FailureKind.BAD_BODY, f"response is not the expected JSON: {excerpt(response)}")
+        raise bad_body(f"response is not the expected JSON: {excerpt(response)}")
     return value
 
 

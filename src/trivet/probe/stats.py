@@ -6,6 +6,8 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
+from trivet.probe.report import Gap
+
 
 def nearest_rank(ordered: Sequence[float], percent: float) -> float:
     """Return the nearest-rank percentile of sorted values; 0.0 if there are none."""
@@ -24,7 +26,7 @@ class LatencyHistogram:
     3,000 buckets from a microsecond to a minute), not on their number.
     """
 
-    _PARTS_BITS = 7
+    _BUCKET_BITS = 8
 
     def __init__(self) -> None:
         self._counts: dict[int, int] = {}
@@ -51,13 +53,13 @@ class LatencyHistogram:
 
     @classmethod
     def _bucket(cls, microseconds: int) -> int:
-        shift = max(0, microseconds.bit_length() - cls._PARTS_BITS - 1)
-        return (shift << (cls._PARTS_BITS + 1)) + (microseconds >> shift)
+        shift = max(0, microseconds.bit_length() - cls._BUCKET_BITS)
+        return (shift << cls._BUCKET_BITS) + (microseconds >> shift)
 
     @classmethod
     def _upper(cls, bucket: int) -> int:
-        shift = bucket >> (cls._PARTS_BITS + 1)
-        mantissa = bucket & ((1 << (cls._PARTS_BITS + 1)) - 1)
+        shift = bucket >> cls._BUCKET_BITS
+        mantissa = bucket & ((1 << cls._BUCKET_BITS) - 1)
         return ((mantissa + 1) << shift) - 1
 
 
@@ -68,6 +70,10 @@ class GapTracker:
         self.longest = 0.0
         self.since = 0.0
         self._last = 0.0
+
+    @property
+    def longest_gap(self) -> Gap:
+        return Gap(round(self.longest, 3), round(self.since, 3))
 
     def success(self, at: float) -> None:
         """Record a success `at` seconds after the start. Calls must be in chronological order."""

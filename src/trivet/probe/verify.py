@@ -9,10 +9,9 @@ from dataclasses import dataclass
 
 from trivet.probe.failures import FailureKind, RequestFailed
 from trivet.probe.http import Endpoint
-from trivet.probe.orders import AcknowledgedOrder
 from trivet.probe.report import NodeOrders, Orders
 from trivet.probe.settings import ProbeSettings
-from trivet.probe.workload import Application
+from trivet.probe.workload import AcknowledgedOrder, Application
 
 POLL_SECONDS = 1.0
 
@@ -49,6 +48,7 @@ class OrderVerifier:
     def __init__(self, application: Application, settings: ProbeSettings) -> None:
         self._application = application
         self._ledger = application.ledger
+        self._acknowledged = application.ledger.acknowledged.values()
         self._keys = self._ledger.keys
         self._settings = settings
         urls = (settings.verify_urls or settings.urls) if self._keys else ()
@@ -65,11 +65,10 @@ class OrderVerifier:
 
     def orders(self) -> Orders:
         """Summarize the last poll."""
-        acknowledged = self._ledger.acknowledged.values()
         return Orders(
-            acknowledged=len(acknowledged),
-            found=sum(all(listing.has_once(order) for listing in self.listings) for order in acknowledged),
-            missing=sum(any(listing.missing(order) for listing in self.listings) for order in acknowledged),
+            acknowledged=len(self._acknowledged),
+            found=sum(all(listing.has_once(order) for listing in self.listings) for order in self._acknowledged),
+            missing=sum(any(listing.missing(order) for listing in self.listings) for order in self._acknowledged),
             duplicates=sum(any(listing.duplicate(key) for listing in self.listings) for key in self._keys),
             unacknowledged=len(self._ledger.unacknowledged),
             verified=all(listing.error is None for listing in self.listings),
@@ -79,7 +78,7 @@ class OrderVerifier:
     def losses(self) -> list[Loss]:
         """List the acknowledged orders that are missing or duplicated, with the affected nodes."""
         losses: list[Loss] = []
-        for order in self._ledger.acknowledged.values():
+        for order in self._acknowledged:
             missing = [listing.url for listing in self.listings if listing.missing(order)]
             if missing:
                 detail = f"order {order.number} is missing on {', '.join(missing)}"
@@ -92,18 +91,16 @@ class OrderVerifier:
 
     @property
     def _complete(self) -> bool:
-        acknowledged = self._ledger.acknowledged.values()
         return all(
-            listing.error is None and not any(listing.missing(order) for order in acknowledged)
+            listing.error is None and not any(listing.missing(order) for order in self._acknowledged)
             for listing in self.listings
         )
 
     def _summarize_node(self, listing: NodeListing) -> NodeOrders:
-        acknowledged = self._ledger.acknowledged.values()
         return NodeOrders(
             url=listing.url,
-            found=sum(listing.has_once(order) for order in acknowledged),
-            missing=tuple(sorted(order.number for order in acknowledged if listing.missing(order))),
+            found=sum(listing.has_once(order) for order in self._acknowledged),
+            missing=tuple(sorted(order.number for order in self._acknowledged if listing.missing(order))),
             duplicates=tuple(
                 sorted(number for key in self._keys if listing.duplicate(key) for number in listing.numbers[key])
             ),

@@ -12,19 +12,13 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol, TypeVar
 
-from trivet.probe.errors import ProbeError
-from trivet.probe.failures import RequestFailed
+from trivet.probe.failures import ProbeError, RequestFailed
 from trivet.probe.http import Endpoint, Response
-from trivet.probe.orders import Ledger, ListedOrder
 from trivet.probe.report import WorkloadInfo
 
 T = TypeVar("T")
 OrderCallback = Callable[[int, str], None]
 """Called with the number and key of each acknowledged order."""
-
-
-def _no_op() -> None:
-    """The default failure callback: a failed read changes no state."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +35,7 @@ class Exchange:
     accept: Callable[[Response], None]
     headers: dict[str, str] = field(default_factory=dict)
     body: bytes = b""
-    failed: Callable[[], None] = _no_op
+    failed: Callable[[], None] = lambda: None
 
 
 class Session:
@@ -83,6 +77,35 @@ class Journey:
 
     step: str
     goal: str
+
+
+@dataclass(frozen=True, slots=True)
+class AcknowledgedOrder:
+    """An order that the application confirmed. `due` is its scheduled time, in seconds from the start of the run."""
+
+    number: int
+    key: str
+    due: float
+    phase: str
+    url: str
+
+
+@dataclass(slots=True)
+class Ledger:
+    """All orders of the run: the acknowledged ones by number, and the keys of the others."""
+
+    acknowledged: dict[int, AcknowledgedOrder] = field(default_factory=dict)
+    unacknowledged: set[str] = field(default_factory=set)
+
+    @property
+    def keys(self) -> set[str]:
+        return {order.key for order in self.acknowledged.values()} | self.unacknowledged
+
+
+@dataclass(frozen=True, slots=True)
+class ListedOrder:
+    number: int
+    key: str
 
 
 class Application(Protocol):

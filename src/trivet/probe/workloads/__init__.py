@@ -16,7 +16,6 @@ CONTRACTS: Mapping[str, Workload] = {workload.name: workload for workload in (DE
 
 
 def get_workload(name: str) -> Workload:
-    """Return the named workload. Raise InputError if there is none."""
     if name not in CONTRACTS:
         raise InputError(f"unknown probe workload {name!r}; choose from {', '.join(CONTRACTS)}")
     return CONTRACTS[name]

@@ -14,14 +14,22 @@ from email.utils import parsedate_to_datetime
 from types import MappingProxyType
 from urllib.parse import quote, unquote, urlencode
 
-from trivet.probe.failures import FailureKind, RequestFailed
+from trivet.probe.failures import FailureKind, RequestFailed, bad_body
 from trivet.probe.http import Endpoint, Response, get_once
-from trivet.probe.orders import Ledger, ListedOrder
 from trivet.probe.report import WorkloadInfo
-from trivet.probe.responses import check_ok, excerpt, read_json, read_text
-from trivet.probe.workload import Discovery, Exchange, Journey, OrderCallback, Session, Workload, find_first
+from trivet.probe.responses import HTML, JSON_ONLY, check_ok, excerpt, read_json, read_text
+from trivet.probe.workload import (
+    Discovery,
+    Exchange,
+    Journey,
+    Ledger,
+    ListedOrder,
+    OrderCallback,
+    Session,
+    Workload,
+    find_first,
+)
 
-JSON_ONLY = {"Accept": "application/json"}
 IDEMPOTENCY_HEADER = "Idempotency-Key"
 """Makes a request safe to resend, also for a proxy (draft-ietf-httpapi-idempotency-key-header)."""
 FORM = {**JSON_ONLY, "Content-Type": "application/x-www-form-urlencoded"}
@@ -101,7 +109,7 @@ class Shop:
         assert isinstance(session, CartSession)
         match operation:
             case "home":
-                return Exchange("home", "GET", "/", _check_home, headers={"Accept": "text/html"})
+                return Exchange("home", "GET", "/", _check_home, HTML)
             case "product":
                 return self._product()
             case "search":
@@ -116,31 +124,31 @@ class Shop:
                 return _cart_read(session) if session.must_read else self._cart_write(session)
 
     async def list_orders(self, endpoint: Endpoint) -> list[ListedOrder]:
+        """List the orders in the node's own database that were created since the run started."""
         orders: list[ListedOrder] = []
         while True:
             after = orders[-1].number if orders else 0
-            target = orders_target(self._since, after)
+            query = {"since": self._since.astimezone(UTC).isoformat(), "after": after, "node": "local"}
             try:
                 async with asyncio.timeout(PAGE_SECONDS):
-                    page = parse_order_page(await get_once(endpoint, target, JSON_ONLY, PAGE_SECONDS))
+                    response = await get_once(endpoint, f"/orders?{urlencode(query)}", JSON_ONLY, PAGE_SECONDS)
             except TimeoutError:
                 raise RequestFailed(
                     FailureKind.TIMEOUT, f"listing orders timed out after {PAGE_SECONDS:.0f} s"
                 ) from None
+            page = _parse_order_page(response)
             if not page:
                 return orders
             if page[0].number <= after:
-                raise RequestFailed(FailureKind.BAD_BODY, f"the order list does not advance past order {after}")
+                raise bad_body(f"the order list does not advance past order {after}")
             orders += page
 
     def _product(self) -> Exchange:
         sku = self._random.choice(self._skus)
 
         def accept(response: Response) -> None:
-            product = read_json(response, dict)
-            if product.get("sku") != sku:
-                actual = product.get("sku")
-                raise RequestFailed(FailureKind.BAD_BODY, f"requested product {sku}, got {actual}")
+            if (actual := read_json(response, dict).get("sku")) != sku:
+                raise bad_body(f"requested product {sku}, got {actual}")
 
         return Exchange("product", "GET", f"/product/{quote(sku, safe='')}", accept, JSON_ONLY)
 
@@ -150,9 +158,9 @@ class Shop:
         def accept(response: Response) -> None:
             products = read_json(response, dict).get("products")
             if not isinstance(products, list):
-                raise RequestFailed(FailureKind.BAD_BODY, "the search response has no product list")
+                raise bad_body("the search response has no product list")
             if not any(isinstance(product, dict) and product.get("sku") == sku for product in products):
-                raise RequestFailed(FailureKind.BAD_BODY, f"a search for {name!r} did not find {sku}")
+                raise bad_body(f"a search for {name!r} did not find {sku}")
 
         return Exchange("search", "GET", f"/search?{urlencode({'q': name})}", accept, JSON_ONLY)
 
@@ -199,7 +207,7 @@ class Shop:
                 raise RequestFailed(FailureKind.SESSION_LOST, f"checkout found no cart; expected {lines}")
             number = read_json(response, dict).get("order")
             if not isinstance(number, int) or isinstance(number, bool):
-                raise RequestFailed(FailureKind.BAD_BODY, f"no order number in {excerpt(response)}")
+                raise bad_body(f"no order number in {excerpt(response)}")
             if number in self.ledger.acknowledged:
                 raise RequestFailed(FailureKind.ORDER_DUPLICATE, f"order {number} was returned to two clients")
             session.reset()
@@ -220,10 +228,10 @@ async def discover(discovery: Discovery) -> Shop:
 
 
 async def _fetch_catalogue(endpoint: Endpoint, timeout: float) -> Catalogue:
-    home = await get_once(endpoint, "/", {"Accept": "text/html"}, timeout)
+    home = await get_once(endpoint, "/", HTML, timeout)
     links = dict.fromkeys(_PRODUCT_LINK.findall(read_text(home)))
     if not links:
-        raise RequestFailed(FailureKind.BAD_BODY, "the home page has no product links")
+        raise bad_body("the home page has no product links")
     products = {}
     for link in list(links)[:MAXIMUM_PRODUCTS]:
         product = read_json(await get_once(endpoint, f"/product/{link}", JSON_ONLY, timeout), dict)
@@ -235,19 +243,13 @@ async def _fetch_catalogue(endpoint: Endpoint, timeout: float) -> Catalogue:
     return Catalogue(products, time - CLOCK_MARGIN)
 
 
-def orders_target(since: datetime, after: int) -> str:
-    """Return the path that lists a node's own orders created after `since` with numbers above `after`."""
-    query = {"since": since.astimezone(UTC).isoformat(), "after": after, "node": "local"}
-    return f"/orders?{urlencode(query)}"
-
-
-def parse_order_page(response: Response) -> list[ListedOrder]:
+def _parse_order_page(response: Response) -> list[ListedOrder]:
     """Parse a page of orders, sorted by number. Raises RequestFailed."""
     rows = read_json(response, list)
     try:
         page = [ListedOrder(int(row["order"]), str(row["key"])) for row in rows]
     except (KeyError, TypeError, ValueError):
-        raise RequestFailed(FailureKind.BAD_BODY, f"invalid order list: {excerpt(response)}") from None
+        raise bad_body(f"invalid order list: {excerpt(response)}") from None
     return sorted(page, key=lambda order: order.number)
 
 
@@ -255,7 +257,7 @@ def _media_read(name: str, content: bytes) -> Exchange:
     def accept(response: Response) -> None:
         if check_ok(response).body != content:
             size = len(response.body)
-            raise RequestFailed(FailureKind.BAD_BODY, f"{name} differs from the uploaded file ({size} bytes)")
+            raise bad_body(f"{name} differs from the uploaded file ({size} bytes)")
 
     return Exchange("media-read", "GET", f"/media/{name}", accept, headers={"Accept": "*/*"})
 
@@ -273,7 +275,7 @@ def _cart_lines(response: Response) -> dict[str, int]:
     try:
         return {str(item["sku"]): int(item["qty"]) for item in cart["items"]}
     except (KeyError, TypeError, ValueError):
-        raise RequestFailed(FailureKind.BAD_BODY, f"invalid cart: {excerpt(response)}") from None
+        raise bad_body(f"invalid cart: {excerpt(response)}") from None
 
 
 def _check_cart(session: CartSession, actual: dict[str, int]) -> None:
@@ -288,9 +290,9 @@ def _check_cart(session: CartSession, actual: dict[str, int]) -> None:
 def _check_home(response: Response) -> None:
     text = read_text(response)
     if not _PRODUCT_LINK.search(text):
-        raise RequestFailed(FailureKind.BAD_BODY, "the home page has no product links")
+        raise bad_body("the home page has no product links")
     if len(releases := sorted(set(_RELEASE.findall(text)))) > 1:
-        raise RequestFailed(FailureKind.BAD_BODY, f"the home page mixes the releases {', '.join(releases)}")
+        raise bad_body(f"the home page mixes the releases {', '.join(releases)}")
 
 
 DEMO = Workload(

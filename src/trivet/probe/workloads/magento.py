@@ -24,16 +24,24 @@ from types import MappingProxyType
 from typing import Any
 from urllib.parse import quote, urlencode
 
-from trivet.probe.failures import FailureKind, RequestFailed
+from trivet.probe.failures import FailureKind, RequestFailed, bad_body
 from trivet.probe.http import Endpoint, Response, get_once
-from trivet.probe.orders import Ledger, ListedOrder
 from trivet.probe.report import WorkloadInfo
-from trivet.probe.responses import check_ok, excerpt, read_json, read_text
-from trivet.probe.workload import Discovery, Exchange, Journey, OrderCallback, Session, Workload, find_first
+from trivet.probe.responses import HTML, JSON_ONLY, check_ok, excerpt, read_json, read_text
+from trivet.probe.workload import (
+    Discovery,
+    Exchange,
+    Journey,
+    Ledger,
+    ListedOrder,
+    OrderCallback,
+    Session,
+    Workload,
+    find_first,
+)
 
 TOKEN_VARIABLE = "TRIVET_PROBE_TOKEN"
-HTML = {"Accept": "text/html"}
-JSON_ONLY = {"Accept": "application/json"}
+
 JSON_REQUEST = {**JSON_ONLY, "Content-Type": "application/json"}
 MAXIMUM_PRODUCTS = 20
 MAXIMUM_CATEGORIES = 10
@@ -164,8 +172,9 @@ class Shop:
 
         def accept(response: Response) -> None:
             # Magento redirects for an exact match on one product, and for search terms with a configured redirect.
-            if not _is_redirect(response) and not _contains(response, product.name):
-                raise RequestFailed(FailureKind.BAD_BODY, f"a search for {product.name!r} did not find it")
+            is_redirect = response.status in (301, 302) and response.headers.get("location")
+            if not is_redirect and not _contains(response, product.name):
+                raise bad_body(f"a search for {product.name!r} did not find it")
 
         return Exchange("search", "GET", target, accept, HTML)
 
@@ -175,7 +184,7 @@ class Shop:
         def accept(response: Response) -> None:
             items = read_json(response, dict).get("items")
             if not isinstance(items, list) or not items:
-                raise RequestFailed(FailureKind.BAD_BODY, f"a REST search for {product.name!r} found nothing")
+                raise bad_body(f"a REST search for {product.name!r} found nothing")
 
         criteria = {
             "searchCriteria[requestName]": "quick_search_container",
@@ -189,7 +198,7 @@ class Shop:
 
         def accept(response: Response) -> None:
             if (actual := read_json(response, dict).get("sku")) != sku:
-                raise RequestFailed(FailureKind.BAD_BODY, f"requested product {sku}, got {actual}")
+                raise bad_body(f"requested product {sku}, got {actual}")
 
         return Exchange("product-rest", "GET", f"/rest/V1/products/{quote(sku, safe='')}", accept, headers)
 
@@ -215,19 +224,19 @@ class Shop:
         item = {"cartItem": {"quote_id": session.cart, "sku": product.sku, "qty": 1}}
 
         def accept(response: Response) -> None:
-            if (actual := read_json(_check_cart_exists(response, session), dict).get("sku")) != product.sku:
-                raise RequestFailed(FailureKind.BAD_BODY, f"added {product.sku} to the cart, got {actual}")
+            if (actual := read_json(response, dict).get("sku")) != product.sku:
+                raise bad_body(f"added {product.sku} to the cart, got {actual}")
             session.items += 1
 
         return _cart_call(session, "cart-item", "items", item, accept)
 
     def _estimate_shipping(self, session: GuestSession) -> Exchange:
         def accept(response: Response) -> None:
-            for method in read_json(_check_cart_exists(response, session), list):
+            for method in read_json(response, list):
                 if isinstance(method, dict) and method.get("available", True):
                     session.shipping = str(method.get("carrier_code")), str(method.get("method_code"))
                     return
-            raise RequestFailed(FailureKind.BAD_BODY, f"no shipping method in {excerpt(response)}")
+            raise bad_body(f"no shipping method in {excerpt(response)}")
 
         body = {"address": self._catalogue.address}
         return _cart_call(session, "shipping-methods", "estimate-shipping-methods", body, accept)
@@ -244,10 +253,10 @@ class Shop:
         }
 
         def accept(response: Response) -> None:
-            methods = read_json(_check_cart_exists(response, session), dict).get("payment_methods")
+            methods = read_json(response, dict).get("payment_methods")
             codes = [str(item.get("code")) for item in methods or () if isinstance(item, dict)]
             if not codes:
-                raise RequestFailed(FailureKind.BAD_BODY, f"no payment method in {excerpt(response)}")
+                raise bad_body(f"no payment method in {excerpt(response)}")
             session.payment = PREFERRED_PAYMENT if PREFERRED_PAYMENT in codes else codes[0]
 
         return _cart_call(session, "shipping", "shipping-information", {"addressInformation": information}, accept)
@@ -262,7 +271,7 @@ class Shop:
         }
 
         def accept(response: Response) -> None:
-            number = _order_number(_check_cart_exists(response, session))
+            number = _order_number(response)
             if number in self.ledger.acknowledged:
                 raise RequestFailed(FailureKind.ORDER_DUPLICATE, f"order {number} was returned to two clients")
             session.reset()
@@ -304,7 +313,10 @@ class Shop:
         page = 1
         while True:
             body = read_json(await _get(endpoint, _orders_target(prefix, page), headers), dict)
-            for row in _rows(body):
+            rows = body.get("items") or []
+            if not all(isinstance(row, dict) and str(row.get("entity_id", "")).isdigit() for row in rows):
+                raise bad_body(f"invalid order list: {str(body)[:120]!r}")
+            for row in rows:
                 email = str(row.get("customer_email", ""))
                 if email.startswith(prefix) and email.endswith(suffix):
                     orders.append(ListedOrder(int(row["entity_id"]), email[len(prefix) : -len(suffix)]))
@@ -316,7 +328,7 @@ class Shop:
 async def discover(discovery: Discovery) -> Shop:
     """Discover the shop's in-stock simple products through GraphQL."""
     catalogue = await find_first(discovery, _fetch_catalogue, HINT)
-    return Shop(catalogue, discovery.seed, os.environ.get(TOKEN_VARIABLE) or None)
+    return Shop(catalogue, discovery.seed, os.environ.get(TOKEN_VARIABLE))
 
 
 async def _fetch_catalogue(endpoint: Endpoint) -> Catalogue:
@@ -329,9 +341,9 @@ async def _fetch_catalogue(endpoint: Endpoint) -> Catalogue:
         categories = [_path(branch["url_path"], branch) for branch in branches if branch.get("url_path")]
         address = _address(data["countries"])
     except (KeyError, IndexError, TypeError):
-        raise RequestFailed(FailureKind.BAD_BODY, f"invalid GraphQL catalogue response: {str(body)[:160]!r}") from None
+        raise bad_body(f"invalid GraphQL catalogue response: {str(body)[:160]!r}") from None
     if not products:
-        raise RequestFailed(FailureKind.BAD_BODY, "the shop has no simple product in stock")
+        raise bad_body("the shop has no simple product in stock")
     return Catalogue(tuple(products[:MAXIMUM_PRODUCTS]), tuple(categories[:MAXIMUM_CATEGORIES]), address)
 
 
@@ -359,11 +371,9 @@ def _path(key: str, row: dict[str, Any]) -> str:
 
 
 def _page(kind: str, target: str, marker: str) -> Exchange:
-    """Build a request for a page that must contain `marker`."""
-
     def accept(response: Response) -> None:
         if not _contains(response, marker):
-            raise RequestFailed(FailureKind.BAD_BODY, f"{target} does not contain {marker!r}")
+            raise bad_body(f"{target} does not contain {marker!r}")
 
     return Exchange(kind, "GET", target, accept, HTML)
 
@@ -372,10 +382,6 @@ def _contains(response: Response, marker: str) -> bool:
     """Return whether a page contains `marker`, HTML-escaped or not."""
     text = read_text(response)
     return marker in text or marker in html.unescape(text)
-
-
-def _is_redirect(response: Response) -> bool:
-    return response.status in (301, 302) and bool(response.headers.get("location"))
 
 
 def _create_cart(session: GuestSession) -> Exchange:
@@ -387,8 +393,8 @@ def _create_cart(session: GuestSession) -> Exchange:
 
 def _read_cart(session: GuestSession) -> Exchange:
     def accept(response: Response) -> None:
-        items = read_json(_check_cart_exists(response, session), dict).get("items")
-        if not items:
+        _check_cart_exists(response, session)
+        if not read_json(response, dict).get("items"):
             raise RequestFailed(
                 FailureKind.SESSION_LOST, f"cart {session.cart} is empty although an item was acknowledged"
             )
@@ -407,26 +413,28 @@ def _cart_call(
 ) -> Exchange:
     """Build a guest cart call. A failure resets the session, because the cart's state is then unknown."""
 
+    def on_response(response: Response) -> None:
+        _check_cart_exists(response, session)
+        accept(response)
+
     def on_failure() -> None:
         failed()
         session.reset()
 
     target = f"/rest/V1/guest-carts/{session.cart}/{resource}"
-    return Exchange(kind, "POST", target, accept, JSON_REQUEST, json.dumps(body).encode(), on_failure)
+    return Exchange(kind, "POST", target, on_response, JSON_REQUEST, json.dumps(body).encode(), on_failure)
 
 
-def _check_cart_exists(response: Response, session: GuestSession) -> Response:
-    """Return the response. Raise RequestFailed if it reports that the acknowledged cart does not exist."""
+def _check_cart_exists(response: Response, session: GuestSession) -> None:
     if response.status == 404 and b"cartId" in response.body:
         raise RequestFailed(FailureKind.SESSION_LOST, f"the shop created cart {session.cart} but no longer finds it")
-    return response
 
 
 def _order_number(response: Response) -> int:
     """Parse the order's entity ID, which REST returns as a number or a string of digits."""
     if match := re.fullmatch(rb'\s*"?(\d{1,18})"?\s*', check_ok(response).body):
         return int(match[1])
-    raise RequestFailed(FailureKind.BAD_BODY, f"no order number in {excerpt(response)}")
+    raise bad_body(f"no order number in {excerpt(response)}")
 
 
 async def _increment_id(endpoint: Endpoint, cart: str) -> str | None:
@@ -450,13 +458,6 @@ def _orders_target(prefix: str, page: int) -> str:
         "fields": "items[entity_id,customer_email],total_count",
     }
     return f"/rest/V1/orders?{urlencode(criteria)}"
-
-
-def _rows(body: dict[str, Any]) -> list[dict[str, Any]]:
-    rows = body.get("items") or []
-    if not all(isinstance(row, dict) and str(row.get("entity_id", "")).isdigit() for row in rows):
-        raise RequestFailed(FailureKind.BAD_BODY, f"invalid order list: {str(body)[:120]!r}")
-    return rows
 
 
 async def _get(endpoint: Endpoint, target: str, headers: dict[str, str]) -> Response:

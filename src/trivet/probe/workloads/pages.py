@@ -14,12 +14,11 @@ from dataclasses import replace
 from types import MappingProxyType
 from urllib.parse import urlsplit
 
-from trivet.probe.failures import FailureKind, RequestFailed
+from trivet.probe.failures import FailureKind, RequestFailed, bad_body
 from trivet.probe.http import Endpoint, Response, get_once
-from trivet.probe.orders import Ledger, ListedOrder
 from trivet.probe.report import WorkloadInfo
 from trivet.probe.responses import read_text
-from trivet.probe.workload import Discovery, Exchange, OrderCallback, Session, Workload, find_first
+from trivet.probe.workload import Discovery, Exchange, Ledger, ListedOrder, OrderCallback, Session, Workload, find_first
 from trivet.probe.workloads.site import (
     Robots,
     allowed_targets,
@@ -61,9 +60,9 @@ class Site:
         def accept(response: Response) -> None:
             text = read_text(response)
             if not text.strip():
-                raise RequestFailed(FailureKind.BAD_BODY, f"{target} is empty")
+                raise bad_body(f"{target} is empty")
             if expect_closing_tag and not _has_closing_tag(text):
-                raise RequestFailed(FailureKind.BAD_BODY, f"{target} is truncated: it has no </html>")
+                raise bad_body(f"{target} is truncated: it has no </html>")
 
         return Exchange("home" if target == HOME else "page", "GET", target, accept, ACCEPT)
 
@@ -74,7 +73,7 @@ class Site:
 async def discover(discovery: Discovery) -> Site:
     """Discover the site's pages that currently return 200."""
     # The timeout covers a single request, so add the time for checking the pages.
-    extended = Discovery(discovery.endpoints, discovery.timeout + DISCOVERY_SECONDS, discovery.seed)
+    extended = replace(discovery, timeout=discovery.timeout + DISCOVERY_SECONDS)
     pages = await find_first(extended, lambda endpoint: _discover_pages(endpoint, discovery.timeout), HINT)
     return Site(pages, discovery.seed)
 
@@ -95,7 +94,7 @@ async def _discover_pages(endpoint: Endpoint, timeout: float) -> dict[str, bool]
     ]
     await _check_pages(endpoint, [target for target in _sample(relative) if target != HOME], pages, timeout)
     if not pages:
-        raise RequestFailed(FailureKind.BAD_BODY, "found no page that may be requested")
+        raise bad_body("found no page that may be requested")
     return pages
 
 
@@ -129,12 +128,13 @@ async def _sitemap_pages(
 
 async def _check_pages(endpoint: Endpoint, targets: Sequence[str], pages: dict[str, bool], timeout: float) -> None:
     """Request each target in sequence, and add those that return HTML to `pages`."""
-    deadline = asyncio.get_running_loop().time() + DISCOVERY_SECONDS
+    now = asyncio.get_running_loop().time
+    deadline = now() + DISCOVERY_SECONDS
     for target in targets:
-        if asyncio.get_running_loop().time() >= deadline:
+        if now() >= deadline:
             return
         try:
-            async with asyncio.timeout_at(min(deadline, asyncio.get_running_loop().time() + timeout)):
+            async with asyncio.timeout_at(min(deadline, now() + timeout)):
                 response = await get_once(endpoint, target, ACCEPT, timeout)
         except (RequestFailed, TimeoutError):
             continue
