@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from trivet.containers.egress import address
 from trivet.containers.ephemeral import MAX_SLOTS, TOOLS
-from trivet.machines.scratch.database import PACKAGES, SERVERS
+from trivet.machines.scratch import PACKAGES, SERVERS
 from trivet.release.build.builder import BUILDERS
 
 

@@ -27,21 +27,16 @@ def inventory_path(environment: str) -> Path:
             return path.resolve()
         raise InputError(f"no inventory found at {path}")
     lab = labs_directory() / environment / "inventory"
-    local = Path.cwd() / "inventories" / environment
-    in_working_directory = Path.cwd() / environment
-    system_wide = machine_inventories_directory() / environment
-    if lab.is_dir() and (in_working_directory / "group_vars").is_dir():
+    local = Path.cwd() / environment
+    # A subdirectory of the working directory counts as an inventory only if it has group_vars.
+    is_local = (local / "group_vars").is_dir()
+    if lab.is_dir() and is_local:
         raise InputError(
             f"{environment!r} is both a local directory and a lab",
             f"use ./{environment} for the directory, or {lab} for the lab",
         )
-    for candidate in (lab, in_working_directory, local, system_wide, inventories_directory() / environment):
-        # A subdirectory of the working directory counts as an inventory only if it has group_vars.
-        if (
-            candidate.is_dir()
-            and environment != "common"
-            and (candidate != in_working_directory or (in_working_directory / "group_vars").is_dir())
-        ):
+    for candidate in (lab, local, *(directory / environment for directory in _inventory_directories())):
+        if candidate.is_dir() and environment != "common" and (candidate != local or is_local):
             return candidate
     known = known_environments()
     close_matches = difflib.get_close_matches(environment, known, n=1)
@@ -51,6 +46,10 @@ def inventory_path(environment: str) -> Path:
         f"unknown environment {environment!r}; known environments: {', '.join(known)}",
         f"trivet init {environment} creates a new one",
     )
+
+
+def _inventory_directories() -> tuple[Path, ...]:
+    return Path.cwd() / "inventories", machine_inventories_directory(), inventories_directory()
 
 
 def has_inventory(environment: str) -> bool:
@@ -65,7 +64,7 @@ def has_inventory(environment: str) -> bool:
 def known_environments() -> list[str]:
     """Return the environment names that :func:`inventory_path` can resolve."""
     names: set[str] = set()
-    for directory in (Path.cwd() / "inventories", machine_inventories_directory(), inventories_directory()):
+    for directory in _inventory_directories():
         if directory.is_dir():
             names |= {entry.name for entry in directory.iterdir() if entry.is_dir() and entry.name != "common"}
     names |= {path.parent.name for path in Path.cwd().glob("*/group_vars")} - {"inventories"}

@@ -57,18 +57,12 @@ def find_unused_variables(names: Iterable[str]) -> dict[str, str]:
     Returns:
         For each such name, the name that was probably intended, or an empty string.
     """
-    candidates = sorted(
-        {name for name in names if name.startswith(_prefixes())}
-        - TOPOLOGY_VARIABLES
-        - set(SETTINGS)
-        - deprecated.VARIABLES
-    )
+    known = TOPOLOGY_VARIABLES | set(SETTINGS)
+    candidates = {name for name in names if name.startswith(_prefixes())} - known - deprecated.VARIABLES
     if not candidates:
         return {}
-    known = TOPOLOGY_VARIABLES | set(SETTINGS) | _role_variables()
-    suggestions = {}
-    for name in candidates:
-        if name not in known:
-            close = difflib.get_close_matches(name, known, n=1, cutoff=TYPO_SIMILARITY)
-            suggestions[name] = close[0] if close else ""
-    return suggestions
+    known |= _role_variables()
+    return {
+        name: next(iter(difflib.get_close_matches(name, known, n=1, cutoff=TYPO_SIMILARITY)), "")
+        for name in sorted(candidates - known)
+    }

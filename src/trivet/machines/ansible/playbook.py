@@ -73,7 +73,7 @@ Listener = Callable[[PlaybookEvent], None]
 
 
 def run_playbook(
-    environment: Environment,
+    environment: Environment | Mapping[str, Any],
     playbook: str,
     *,
     variables: Mapping[str, Any] | None = None,
@@ -86,7 +86,7 @@ def run_playbook(
     interruptible: bool = True,
     timeout: float = 3600,
 ) -> PlaybookResult:
-    """Run a playbook of the collection against an environment.
+    """Run a playbook of the collection against an environment, or against an inventory given as data.
 
     Args:
         playbook: A path relative to playbooks/, such as ``rotation/stop.yml``.
@@ -99,70 +99,6 @@ def run_playbook(
     Raises:
         PlaybookError: A task failed or a node was unreachable.
     """
-    return _run(
-        playbook,
-        str(environment.inventory),
-        variables=variables or {},
-        limit=limit,
-        tags=tags,
-        check=check,
-        diff=diff,
-        verbose=verbose,
-        listener=listener,
-        interruptible=interruptible,
-        timeout=timeout,
-    )
-
-
-def run_on_controller(
-    playbook: str,
-    variables: Mapping[str, Any],
-    *,
-    listener: Listener = lambda event: None,
-    timeout: float = 3600,
-) -> dict[str, Any]:
-    """Run a playbook on this machine, for example to call a cloud API, and return its ``set_stats`` data.
-
-    Ctrl-C and SIGTERM do not cancel it, so that no machine is left half stopped. The caller's signal handlers apply.
-    """
-    return _run(
-        playbook, CONTROLLER_INVENTORY, variables=variables, listener=listener, interruptible=False, timeout=timeout
-    ).data
-
-
-def run_in_container(
-    name: str,
-    playbook: str,
-    variables: Mapping[str, Any],
-    *,
-    listener: Listener = lambda event: None,
-    timeout: float = 900,
-) -> PlaybookResult:
-    """Run a playbook against a local container through Incus instead of SSH, treating the container as a node.
-
-    Args:
-        name: A running container in the Incus project ``default``.
-        variables: Its host variables.
-    """
-    connection = {"ansible_connection": "community.general.incus", "ansible_python_interpreter": "/usr/bin/python3"}
-    inventory = {"trivet_nodes": {"hosts": {name: {**connection, **variables}}}}
-    return _run(playbook, inventory, variables={}, listener=listener, interruptible=True, timeout=timeout)
-
-
-def _run(
-    playbook: str,
-    inventory: str | Mapping[str, Any],
-    *,
-    variables: Mapping[str, Any],
-    limit: Sequence[str] = (),
-    tags: Sequence[str] = (),
-    check: bool = False,
-    diff: bool = False,
-    verbose: bool = False,
-    listener: Listener,
-    interruptible: bool,
-    timeout: float,
-) -> PlaybookResult:
     # Imported here: most commands run no playbook.
     import ansible_runner
 
@@ -178,10 +114,10 @@ def _run(
             # Relative paths in the inventory resolve from here, as with ansible-playbook.
             project_dir=str(Path.cwd()),
             playbook=str(collection_root() / "playbooks" / playbook),
-            inventory=inventory,
+            inventory=environment if isinstance(environment, Mapping) else str(environment.inventory),
             limit=",".join(limit) or None,
             tags=",".join(tags) or None,
-            extravars=dict(variables),
+            extravars=dict(variables or {}),
             cmdline=" ".join(["--check"] * check + ["--diff"] * (check or diff)) or None,
             envvars=ansible_environment(),
             quiet=not verbose,
@@ -197,6 +133,34 @@ def _run(
                 signal.signal(number, handler)
         shutil.rmtree(private_data_dir, ignore_errors=True)
     return result
+
+
+def run_on_controller(
+    playbook: str,
+    variables: Mapping[str, Any],
+    *,
+    listener: Listener = lambda event: None,
+    timeout: float = 3600,
+) -> dict[str, Any]:
+    """Run a playbook on this machine, for example to call a cloud API, and return its ``set_stats`` data.
+
+    Ctrl-C and SIGTERM do not cancel it, so that no machine is left half stopped. The caller's signal handlers apply.
+    """
+    return run_playbook(
+        CONTROLLER_INVENTORY, playbook, variables=variables, listener=listener, interruptible=False, timeout=timeout
+    ).data
+
+
+def run_in_container(name: str, playbook: str, variables: Mapping[str, Any]) -> PlaybookResult:
+    """Run a playbook against a local container through Incus instead of SSH, treating the container as a node.
+
+    Args:
+        name: A running container in the Incus project ``default``.
+        variables: Its host variables.
+    """
+    connection = {"ansible_connection": "community.general.incus", "ansible_python_interpreter": "/usr/bin/python3"}
+    inventory = {"trivet_nodes": {"hosts": {name: {**connection, **variables}}}}
+    return run_playbook(inventory, playbook, timeout=900)
 
 
 def _handle_event(event: Mapping[str, Any], result: PlaybookResult, listener: Listener) -> bool:
@@ -216,26 +180,26 @@ def _handle_event(event: Mapping[str, Any], result: PlaybookResult, listener: Li
     )
     if state == "failed" and data.get("ignore_errors"):
         state = "ok"
-    message = _failure_message(outcome) if state in ("failed", "unreachable") else ""
+    failed = state in ("failed", "unreachable")
     task_event = PlaybookEvent(
         node=str(data.get("host", "")),
         role=_role(data),
         task=str(data.get("task") or ""),
         state=state,
         seconds=float(data.get("duration") or 0.0),
-        message=message,
+        message=_failure_message(outcome) if failed else "",
         diff=_format_diff(outcome.get("diff")) if state == "changed" else "",
     )
     result.tasks.append(task_event)
-    result.ok += state in ("ok", "changed")
-    if state in ("failed", "unreachable"):
+    if failed:
         result.failures.append(task_event)
+    else:
+        result.ok += 1
     listener(task_event)
     return True
 
 
 def _format_diff(parts: Any) -> str:
-    """Format the ``diff`` of a task result as a unified diff."""
     lines: list[str] = []
     for part in parts if isinstance(parts, list) else [parts] if parts else []:
         if prepared := part.get("prepared"):

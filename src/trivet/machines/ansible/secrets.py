@@ -35,11 +35,7 @@ REGENERATION_EFFECTS = {
 def secret_names(environment: Environment) -> tuple[str, ...]:
     """Return the secrets required by an environment's application, by the platform and by its services."""
     application_secrets = environment.application.secrets if environment.application else ()
-    return tuple(dict.fromkeys((*application_secrets, *PLATFORM_SECRETS, *_service_secrets(environment))))
-
-
-def _service_secrets(environment: Environment) -> tuple[str, ...]:
-    return secrets_of(environment.terms)
+    return tuple(dict.fromkeys((*application_secrets, *PLATFORM_SECRETS, *secrets_of(environment.terms))))
 
 
 def secrets_file(environment: Environment) -> Path:
@@ -79,7 +75,7 @@ def ensure_secrets(
     content: dict[str, Any] = read_vault(path) if path.exists() else {"trivet_secrets": {}}
     addable = secret_names(environment)
     if path.exists() and not _has_only_variables(content):
-        addable = (*ADDABLE_SECRETS, *_service_secrets(environment))
+        addable = (*ADDABLE_SECRETS, *secrets_of(environment.terms))
         check_secrets(environment, optional=addable)
     missing = [name for name in addable if not content["trivet_secrets"].get(name)]
     for name in regenerate:
@@ -116,7 +112,7 @@ def check_secrets(environment: Environment, optional: tuple[str, ...] = ()) -> N
     present = read_vault(path)["trivet_secrets"]
     missing = [name for name in secret_names(environment) if name not in optional and not present.get(name)]
     if missing:
-        addable = missing[0] in (*ADDABLE_SECRETS, *_service_secrets(environment))
+        addable = missing[0] in (*ADDABLE_SECRETS, *secrets_of(environment.terms))
         command = f"trivet converge {environment.label}" if addable else f"ansible-vault edit {path}"
         if missing[0] in REGENERATION_EFFECTS:
             command = f"if it was ever used, restore it from a copy of the vault; otherwise {command}"
@@ -151,7 +147,5 @@ def _run_ansible_vault(action: str, path: Path, text: str = "") -> str:
         stderr = " ".join(completed.stderr.split())[-300:]
         password_file = ansible_environment()["ANSIBLE_VAULT_PASSWORD_FILE"]
         message = f"{path} cannot be opened with the vault password in {password_file}: {stderr}"
-        if action == "view":
-            raise InputError(message)
-        raise TrivetError(message)
+        raise InputError(message) if action == "view" else TrivetError(message)
     return completed.stdout

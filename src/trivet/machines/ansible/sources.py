@@ -37,11 +37,7 @@ _INI_HOST = re.compile(r"(?P<name>[^\s#;\[=]+)(?P<values>(?:\s+[\w.]+=\S+)*)\s*(
 
 @dataclass(frozen=True)
 class Source:
-    """A readable inventory file.
-
-    Attributes:
-        value: The parsed YAML; None for any other format.
-    """
+    """A readable inventory file. ``value`` is the parsed YAML, or None for any other format."""
 
     path: Path
     text: str
@@ -57,7 +53,7 @@ def check_readable(inventory: Path) -> None:
     list(_read_sources(inventory, report))
     # A duplicate key does not prevent parsing, so it is reported later, together with any other mistakes.
     if any(DUPLICATE_KEY not in error.message for error in report.errors):
-        raise InputError("\n".join(_format_errors(report)))
+        raise _input_error(report)
 
 
 def check_sources(inventory: Path, variables: Iterable[str]) -> None:
@@ -71,13 +67,13 @@ def check_sources(inventory: Path, variables: Iterable[str]) -> None:
     _check_hosts(sources, report)
     _check_names(sources, set(variables), inventory, report)
     if report.errors:
-        raise InputError("\n".join(_format_errors(report)))
+        raise _input_error(report)
     _warn_about_overrides(sources)
 
 
-def _format_errors(report: Report) -> list[str]:
-    errors = sorted(report.errors)
-    return [f"{_format_location(item.file, item.line)}: {item.message}" for item in errors]
+def _input_error(report: Report) -> InputError:
+    lines = (f"{_format_location(item.file, item.line)}: {item.message}" for item in sorted(report.errors))
+    return InputError("\n".join(lines))
 
 
 def _files(inventory: Path) -> Iterator[Path]:
@@ -109,9 +105,7 @@ def _read_sources(inventory: Path, report: Report) -> Iterator[Source]:
 
 
 def _read_source(path: Path, report: Report) -> Source | None:
-    is_yaml = path.suffix in YAML_SUFFIXES or (
-        not path.suffix and any(name in path.parts for name in VARIABLE_DIRECTORIES)
-    )
+    is_yaml = path.suffix in YAML_SUFFIXES or (not path.suffix and _is_variables_file(path))
     try:
         with path.open("rb") as stream:
             content = stream.read(MAX_INPUT_BYTES)
@@ -132,9 +126,13 @@ def _read_source(path: Path, report: Report) -> Source | None:
     return None
 
 
+def _entries(value: Value | None) -> Iterable[Pair]:
+    return value if isinstance(value, Table) else ()
+
+
 def _pairs(value: Value | None) -> Iterator[Pair]:
     """Yield the key-value pairs of all nested mappings."""
-    for pair in value if isinstance(value, Table) else ():
+    for pair in _entries(value):
         yield pair
         yield from _pairs(pair.value)
 
@@ -143,8 +141,8 @@ def _host_identities(source: Source) -> Iterator[tuple[str, str, str, int]]:
     """Yield (host, variable, value, line) for each variable that identifies a host's machine."""
     for pair in _pairs(source.value):
         if pair.key == "hosts":
-            for host in pair.value if isinstance(pair.value, Table) else ():
-                for variable in host.value if isinstance(host.value, Table) else ():
+            for host in _entries(pair.value):
+                for variable in _entries(host.value):
                     if variable.key in IDENTITY_VARIABLES and isinstance(variable.value, Leaf):
                         yield host.key, variable.key, variable.value.written, variable.line
     for number, row in enumerate(source.text.splitlines() if source.value is None else (), 1):
@@ -158,7 +156,7 @@ def _check_hosts(sources: Iterable[Source], report: Report) -> None:
     first: dict[tuple[str, str], tuple[Path, str]] = {}
     reported: set[tuple[Path, Path]] = set()
     for source in sources:
-        for pair in () if _is_variables_file(source) else _pairs(source.value):
+        for pair in () if _is_variables_file(source.path) else _pairs(source.value):
             if pair.key == "hosts" and isinstance(pair.value, Listing):
                 report.error(str(source.path), pair.line, "", "`hosts` must be a mapping of `NAME:` keys, not a list")
         for host, variable, value, line in _host_identities(source):
@@ -193,7 +191,6 @@ def _check_names(sources: Sequence[Source], variables: Set[str], inventory: Path
 
 
 def _variable_names(source: Source) -> Iterator[tuple[str, int]]:
-    """Yield each possible variable name with its line number."""
     yield from ((pair.key, pair.line) for pair in _pairs(source.value))
     for number, row in enumerate(source.text.splitlines() if source.value is None else (), 1):
         yield from ((name, number) for name in _INI_NAME.findall(row.partition("#")[0]))
@@ -203,8 +200,8 @@ def _format_location(file: Path | str, line: int) -> str:
     return f"{file}, line {line}" if line else str(file)
 
 
-def _is_variables_file(source: Source) -> bool:
-    return any(name in source.path.parts for name in VARIABLE_DIRECTORIES)
+def _is_variables_file(path: Path) -> bool:
+    return any(name in path.parts for name in VARIABLE_DIRECTORIES)
 
 
 def _warn_about_overrides(sources: Iterable[Source]) -> None:
@@ -217,7 +214,7 @@ def _warn_about_overrides(sources: Iterable[Source]) -> None:
     for siblings in by_directory.values():
         definitions: dict[str, list[tuple[Path, Pair]]] = {}
         for source in siblings:
-            for pair in source.value if isinstance(source.value, Table) else ():
+            for pair in _entries(source.value):
                 definitions.setdefault(pair.key, []).append((source.path, pair))
         for name, occurrences in definitions.items():
             for (earlier, _), (later, pair) in pairwise(occurrences):

@@ -12,15 +12,12 @@ from trivet.paths import collection_root
 IMPORT = "ansible.builtin.import_playbook"
 
 
-def playbook_tags(playbook: str) -> set[str]:
+def playbook_tags(playbook: str | Path) -> set[str]:
     """Return the tags of the plays and tasks in a playbook under playbooks/, including imported playbooks."""
-    return _collect_tags(collection_root() / "playbooks" / playbook) - {"always"}
-
-
-def _collect_tags(path: Path) -> set[str]:
+    path = collection_root() / "playbooks" / playbook
     tags: set[str] = set()
     for play in yaml.safe_load(path.read_bytes()):
         if IMPORT in play:
-            tags |= _collect_tags(path.parent / play[IMPORT])
+            tags |= playbook_tags(path.parent / play[IMPORT])
         tags |= {item["tags"] for item in (play, *play.get("tasks", ())) if "tags" in item}
-    return tags
+    return tags - {"always"}

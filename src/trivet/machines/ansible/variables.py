@@ -24,7 +24,6 @@ FILE_HEADER = "# Application variables, managed by `trivet variable`. You can al
 
 
 def variables_file(environment: Environment) -> Path:
-    """Return the file that stores the plain variables."""
     return secrets_file(environment).with_name("variables.yml")
 
 
@@ -40,7 +39,11 @@ def variables_under(environment: Environment, key: str) -> dict[str, str]:
         raise InputError(f"{environment.inventory}: {key} must be a dictionary of scalar values")
     if all(isinstance(value, str) for value in values.values()):
         return {str(name): str(value) for name, value in values.items()}
-    spellings = _raw_scalars(variables_file(environment), key)
+    return _to_strings(values, variables_file(environment), key)
+
+
+def _to_strings(values: Mapping[Any, Any], path: Path, key: str) -> dict[str, str]:
+    spellings = _raw_scalars(path, key)
     return {str(name): _to_string(value, spellings.get(str(name))) for name, value in values.items()}
 
 
@@ -66,7 +69,6 @@ def _to_string(value: str | int | float, spelling: str | None) -> str:
 
 
 def check_name(name: str) -> None:
-    """Raise an InputError if ``name`` is not a valid variable name."""
     if not NAME.fullmatch(name):
         raise InputError(
             f"{name!r} is not a valid variable name: "
@@ -97,8 +99,8 @@ def set_variable(environment: Environment, name: str, value: str, *, sensitive: 
     check_value(name, value)
     target_key, other_key = (SENSITIVE, PLAIN) if sensitive else (PLAIN, SENSITIVE)
     # Write before deleting, so that a rejected value leaves the previous one in place.
-    changed = _store(environment, target_key, _with_value(environment, target_key, name, value))
-    return _store(environment, other_key, _with_value(environment, other_key, name, None)) or changed
+    changed = _store(environment, target_key, name, value)
+    return _store(environment, other_key, name, None) or changed
 
 
 def delete_variable(environment: Environment, name: str) -> None:
@@ -106,41 +108,35 @@ def delete_variable(environment: Environment, name: str) -> None:
     if name not in variables_of(environment):
         raise InputError(f"{environment.name} has no variable {name}", f"trivet variable list {environment.label}")
     for key in (PLAIN, SENSITIVE):
-        _store(environment, key, _with_value(environment, key, name, None))
+        _store(environment, key, name, None)
 
 
-def _with_value(environment: Environment, key: str, name: str, value: str | None) -> dict[str, str]:
-    others = {
-        other_name: other_value
-        for other_name, other_value in variables_under(environment, key).items()
-        if other_name != name
-    }
-    return others if value is None else {**others, name: value}
-
-
-def _store(environment: Environment, key: str, values: dict[str, str]) -> bool:
-    """Write the plain or the sensitive variables if they changed, and return whether they did.
+def _store(environment: Environment, key: str, name: str, value: str | None) -> bool:
+    """Set a plain or sensitive variable, or delete it if ``value`` is None. Return whether anything changed.
 
     Raises:
         InputError: Another inventory file defines ``key``, so one definition would override the other.
     """
-    before = variables_under(environment, key)
-    if values == before:
+    values = variables_under(environment, key)
+    if values.get(name) == value:
         return False
     path = secrets_file(environment) if key == SENSITIVE else variables_file(environment)
     content = _read_file(path, key)
-    spellings = _raw_scalars(path, key)
-    if {
-        str(name): _to_string(value, spellings.get(str(name))) for name, value in (content.get(key) or {}).items()
-    } != before:
+    if _to_strings(content.get(key) or {}, path, key) != values:
         raise InputError(
             f"{key} of {environment.name} is defined in another file of {environment.inventory}: move it to {path}"
         )
+    if value is None:
+        del values[name]
+    else:
+        values[name] = value
     content[key] = values
     if key == SENSITIVE:
         write_vault(path, content)
     else:
-        _write_file(path, content)
+        text = dump_yaml(content, path, FILE_HEADER)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        replace_file(path, text)
     return True
 
 
@@ -156,9 +152,3 @@ def _read_file(path: Path, key: str) -> dict[str, Any]:
     if not isinstance(content, dict):
         raise InputError(f"{path} must contain a dictionary of variables")
     return content
-
-
-def _write_file(path: Path, content: Mapping[str, Any]) -> None:
-    text = dump_yaml(content, path, FILE_HEADER)
-    path.parent.mkdir(parents=True, exist_ok=True)
-    replace_file(path, text)

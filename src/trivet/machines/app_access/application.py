@@ -6,22 +6,20 @@ from __future__ import annotations
 import fnmatch
 import inspect
 import posixpath
-import subprocess
 import tarfile
 from collections.abc import Callable, Iterable, Sequence
-from contextlib import suppress
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import IO, Any
 
 from trivet.errors import InputError, RemoteError
 from trivet.machines.app_access import unpack
 from trivet.machines.app_access.streams import (
-    ErrorOutput,
     Sink,
-    copy_stream,
     extract_archive,
     run_with_input,
+    stream_input,
     stream_output,
 )
 from trivet.machines.remote import NodeCommand, Nodes, node_command
@@ -33,6 +31,7 @@ from trivet.text import read_lines
 AGENT = "trivet-agent"
 HOME = "/app"
 SHELL = "bash"
+BLOCK_BYTES = 1024 * 1024
 
 NodeLineCallback = Callable[[str, str], None]
 """Called with a node's name and a line of its output."""
@@ -132,13 +131,16 @@ class ApplicationClient:
             on_progress: Called with the number of bytes received so far.
             choice: What to dump; everything by default.
         """
-        choice = choice or DumpChoice()
-        argv, tables = choice.dump_arguments(self, relationship)
+        argv, tables = (choice or DumpChoice()).dump_arguments(self, relationship)
         command = self._database_command(
             "dump", self._read_only_relationship(relationship), argv, terminal=False, tables=tables
         )
         with stream_output(command, f"the dump of {relationship} on {self.node.name}") as stream:
-            copy_stream(stream, target, on_progress)
+            total = 0
+            while block := stream.read(BLOCK_BYTES):
+                target.write(block)
+                total += len(block)
+                on_progress(total)
 
     def load(self, relationship: str, lines: Iterable[bytes], *, schema: str = "", user: str = "") -> None:
         """Execute SQL, such as a dump, as the application's database user.
@@ -157,7 +159,6 @@ class ApplicationClient:
         run_with_input(command, lines, f"the database {relationship} of {self.node.name}")
 
     def _read_only_relationship(self, relationship: str) -> str:
-        """Return the read-only counterpart of a relationship if there is one, else the relationship itself."""
         read_only = f"{relationship}-slave"
         return read_only if read_only in self.relationships else relationship
 
@@ -187,32 +188,17 @@ class ApplicationClient:
             should_copy: Called with the name of each file and directory.
         """
         source, target = self.mount_path(path), to.mount_path(path)
-        patterns = [f"--exclude={pattern}" for pattern in exclude]
-        pack_command = self.shell(
-            ["tar", "--create", *patterns, "--warning=no-file-changed", "--directory", source, "."], terminal=False
-        )
-        unpack_command = to.shell(_unpack_argv(target), terminal=False)
         file_count = 0
         with (
-            ErrorOutput() as stderr,
-            stream_output(pack_command, f"{source} of {self.node.name}", success_codes=(0, 1)) as stream,
+            _pack(self, source, exclude) as stream,
+            _unpack(to, target) as pipe,
+            tarfile.open(fileobj=stream, mode="r|") as source_archive,
+            tarfile.open(fileobj=pipe, mode="w|", format=tarfile.PAX_FORMAT) as target_archive,
         ):
-            with unpack_command.running(stdin=subprocess.PIPE, stderr=stderr.stream) as process:
-                assert process.stdin is not None
-                with (
-                    suppress(BrokenPipeError),
-                    tarfile.open(fileobj=stream, mode="r|") as source_archive,
-                    tarfile.open(fileobj=process.stdin, mode="w|", format=tarfile.PAX_FORMAT) as target_archive,
-                ):
-                    for member in source_archive:
-                        if (member.isfile() or member.isdir()) and should_copy(member.name):
-                            target_archive.addfile(
-                                member, source_archive.extractfile(member) if member.isfile() else None
-                            )
-                            file_count += member.isfile()
-                with suppress(BrokenPipeError):
-                    process.stdin.close()
-            stderr.raise_on_failure(process.returncode, f"{target} of {to.node.name}")
+            for member in source_archive:
+                if (member.isfile() or member.isdir()) and should_copy(member.name):
+                    target_archive.addfile(member, source_archive.extractfile(member) if member.isfile() else None)
+                    file_count += member.isfile()
         return file_count
 
     def download(self, mount: str, target: Path, exclude: Sequence[str], on_file: Callable[[str], None]) -> int:
@@ -224,13 +210,8 @@ class ApplicationClient:
             on_file: Called with each file name.
         """
         path = self.mount_path(mount)
-        patterns = [f"--exclude={pattern}" for pattern in exclude]
-        # Files that change during the download are accepted: any other reader of the mount would see the same.
-        argv = ["tar", "--create", *patterns, "--warning=no-file-changed", "--directory", path, "."]
         target.mkdir(parents=True, exist_ok=True)
-        with stream_output(
-            self.shell(argv, terminal=False), f"{path} of {self.node.name}", success_codes=(0, 1)
-        ) as stream:
+        with _pack(self, path, exclude) as stream:
             return extract_archive(stream, target, on_file)
 
     def upload(self, mount: str, source: Path, on_file: Callable[[str], None]) -> int:
@@ -241,7 +222,6 @@ class ApplicationClient:
         path = self.mount_path(mount)
         if not source.is_dir():
             raise InputError(f"{source} is not a directory")
-        argv = _unpack_argv(path)
         file_count = 0
 
         def counted(member: tarfile.TarInfo) -> tarfile.TarInfo:
@@ -251,19 +231,8 @@ class ApplicationClient:
                 on_file(member.name.removeprefix("./"))
             return member
 
-        command = self.shell(argv, terminal=False)
-        with ErrorOutput() as stderr:
-            with command.running(stdin=subprocess.PIPE, stderr=stderr.stream) as process:
-                assert process.stdin is not None
-                # If the command exits early, its stderr gives the reason.
-                with (
-                    suppress(BrokenPipeError),
-                    tarfile.open(fileobj=process.stdin, mode="w|", format=tarfile.PAX_FORMAT) as archive,
-                ):
-                    archive.add(source, arcname=".", filter=counted)
-                with suppress(BrokenPipeError):
-                    process.stdin.close()
-            stderr.raise_on_failure(process.returncode, f"{path} of {self.node.name}")
+        with _unpack(self, path) as pipe, tarfile.open(fileobj=pipe, mode="w|", format=tarfile.PAX_FORMAT) as archive:
+            archive.add(source, arcname=".", filter=counted)
         return file_count
 
     def _database_command(
@@ -328,8 +297,17 @@ def connect_to_application(
     return client
 
 
-def _unpack_argv(directory: str) -> list[str]:
-    return ["/usr/bin/python3", "-I", "-c", inspect.getsource(unpack), directory]
+def _pack(client: ApplicationClient, directory: str, exclude: Sequence[str]) -> AbstractContextManager[IO[bytes]]:
+    """Open a tar stream of a directory. Files may change meanwhile: any other reader would see the same."""
+    patterns = [f"--exclude={pattern}" for pattern in exclude]
+    argv = ["tar", "--create", *patterns, "--warning=no-file-changed", "--directory", directory, "."]
+    return stream_output(client.shell(argv, terminal=False), f"{directory} of {client.node.name}", success_codes=(0, 1))
+
+
+def _unpack(client: ApplicationClient, directory: str) -> AbstractContextManager[IO[bytes]]:
+    """Open a pipe that extracts a tar stream into a directory."""
+    argv = ["/usr/bin/python3", "-I", "-c", inspect.getsource(unpack), directory]
+    return stream_input(client.shell(argv, terminal=False), f"{directory} of {client.node.name}")
 
 
 def _relative_mount_path(name: str) -> str:

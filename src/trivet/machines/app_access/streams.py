@@ -14,7 +14,6 @@ from trivet.errors import RemoteError
 from trivet.machines.remote import NodeCommand
 from trivet.node.health.external import describe_exit
 
-BLOCK_BYTES = 1024 * 1024
 TAR_EXIT_MESSAGES = ("tar: Error is not recoverable", "tar: Exiting with failure status")
 
 
@@ -63,29 +62,29 @@ def extract_archive(stream: IO[bytes], target: Path, on_file: Callable[[str], No
     return file_count
 
 
-def run_with_input(command: NodeCommand, blocks: Iterable[bytes], description: str) -> None:
-    """Run a command with ``blocks`` on stdin. Raise a RemoteError if it fails."""
+@contextmanager
+def stream_input(
+    command: NodeCommand, description: str, *, stdout: int | None = None, own_session: bool = False
+) -> Iterator[IO[bytes]]:
+    """Run a command and yield its stdin. Raise a RemoteError if it fails."""
     with ErrorOutput() as stderr:
-        # Keep Ctrl-C from the command: this process may need to finish first. The command exits at end of input.
         with command.running(
-            stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=stderr.stream, own_session=True
+            stdin=subprocess.PIPE, stdout=stdout, stderr=stderr.stream, own_session=own_session
         ) as process:
             assert process.stdin is not None
             # If the command exits early, its stderr gives the reason.
             with suppress(BrokenPipeError):
-                for block in blocks:
-                    process.stdin.write(block)
+                yield process.stdin
             with suppress(BrokenPipeError):
                 process.stdin.close()
         stderr.raise_on_failure(process.returncode, description)
 
 
-def copy_stream(source: IO[bytes], target: Sink, on_progress: Callable[[int], None]) -> None:
-    total = 0
-    while block := source.read(BLOCK_BYTES):
-        target.write(block)
-        total += len(block)
-        on_progress(total)
+def run_with_input(command: NodeCommand, blocks: Iterable[bytes], description: str) -> None:
+    # Keep Ctrl-C from the command: this process may need to finish first. The command exits at end of input.
+    with stream_input(command, description, stdout=subprocess.DEVNULL, own_session=True) as stream:
+        for block in blocks:
+            stream.write(block)
 
 
 class ErrorOutput:
@@ -111,6 +110,5 @@ class ErrorOutput:
         return lines[-1] if lines else describe_exit(code)
 
     def raise_on_failure(self, code: int, description: str, success_codes: Sequence[int] = (0,)) -> None:
-        """Raise a RemoteError unless ``code`` is in ``success_codes``."""
         if code not in success_codes:
             raise RemoteError(f"{description}: {self.problem(code)}")

@@ -108,7 +108,6 @@ def _serve_token(listeners: list[socket.socket], token: str) -> None:
 
 
 def sends_token(address: str, port: int, token: str) -> bool:
-    """Return whether the server at an address sends the token."""
     try:
         with socket.create_connection((address, port), CONNECT_TIMEOUT_SECONDS) as connection:
             return connection.recv(len(token)) == token.encode()

@@ -55,6 +55,14 @@ def run_command(*words: str, seconds: int = COMMAND_SECONDS) -> tuple[int, str]:
     return completed.returncode, completed.stdout.decode(errors="replace").strip()
 
 
+def read_text(path: Path) -> str:
+    """Return a file's text, or "" if it cannot be read."""
+    try:
+        return path.read_text(encoding="utf-8", errors="replace")
+    except OSError:
+        return ""
+
+
 def system_facts() -> dict[str, Any]:
     """Return the distribution, the memory size, and whether the machine runs systemd and is a container."""
     release = dict(re.findall(r'(?m)^(\w+)="?([^"\n]*)', Path("/etc/os-release").read_text(encoding="utf-8")))
@@ -161,11 +169,7 @@ def listeners() -> list[dict[str, Any]]:
 
 def unit_of(pid: str) -> str:
     """Return the systemd service that a process belongs to, or ""."""
-    try:
-        group = Path("/proc", pid, "cgroup").read_text(encoding="utf-8")
-    except OSError:
-        return ""
-    match = re.search(r"([^/\n]+\.service)", group)
+    match = re.search(r"([^/\n]+\.service)", read_text(Path("/proc", pid, "cgroup")))
     return match.group(1) if match else ""
 
 
@@ -180,11 +184,7 @@ def pending_update_facts() -> dict[str, Any]:
     ]
     services = set()
     for maps in Path("/proc").glob("[0-9]*/maps"):
-        try:
-            text = maps.read_text(encoding="utf-8", errors="replace")
-        except OSError:
-            continue
-        if re.search(r"(?m) /(?:usr/)?lib(?:64)?/\S+\.so[.\d]* \(deleted\)$", text):
+        if re.search(r"(?m) /(?:usr/)?lib(?:64)?/\S+\.so[.\d]* \(deleted\)$", read_text(maps)):
             services.add(unit_of(maps.parent.name))
     return {
         "kernel": running,
@@ -197,25 +197,20 @@ def pending_update_facts() -> dict[str, Any]:
 
 
 def configuration_facts(node_file: str) -> dict[str, Any]:
-    """Return system-wide proxies, other firewalls, and SSH, clock and cloud-init settings.
+    """Return system-wide proxies, other firewalls, and SSH and cloud-init settings.
 
     Args:
         node_file: A file that exists only after a converge.
     """
-    try:
-        environment = Path("/etc/environment").read_text(encoding="utf-8", errors="replace")
-    except OSError:
-        environment = ""
     ssh = dict(re.findall(r"(?m)^(\S+) (.*)$", run_command("/usr/sbin/sshd", "-T")[1]))
     active = [name for name in OTHER_FIREWALLS if run_command("systemctl", "is-active", "--quiet", name)[0] == 0]
     # The ufw unit is active even if the firewall was never enabled.
     if "ufw" in active and "Status: active" not in run_command("ufw", "status")[1]:
         active.remove("ufw")
     return {
-        "proxies": dict(PROXY.findall(environment)),
+        "proxies": dict(PROXY.findall(read_text(Path("/etc/environment")))),
         "firewalls": active,
         "tcp_forwarding": ssh.get("allowtcpforwarding", "yes"),
-        "clock_is_kept": run_command("timedatectl", "show", "--property=NTPSynchronized", "--value")[1] == "yes",
         "client": client_address(),
         "is_set_up": Path(node_file).exists(),
         "cloud_init_resets_hosts": HOSTS_TEMPLATE.is_file() and b"trivet.commerce" not in HOSTS_TEMPLATE.read_bytes(),
@@ -241,15 +236,7 @@ def client_address() -> str:
 def main(
     free_addresses: list[str], brick: str, node_file: str, fetch: bool, relay: tuple[str, int] | None = None
 ) -> None:
-    """Print all facts.
-
-    Args:
-        free_addresses: Addresses that should be unused.
-        brick: See :func:`storage_facts`.
-        node_file: See :func:`configuration_facts`.
-        fetch: See :func:`package_facts`.
-        relay: Host and port of the shop's mail relay.
-    """
+    """Print all facts. ``free_addresses`` should be unused; ``relay`` is the host and port of the mail relay."""
     facts = {
         "at": time.time(),
         **system_facts(),

@@ -44,7 +44,6 @@ class Examination:
         return tuple(problem for problem in self.problems if problem.stops)
 
     def to_dict(self) -> dict[str, Any]:
-        """Return the result as JSON-serializable data."""
         names = ("node", "reason", "next_command", "stops")
         problems = [{name: getattr(problem, name) for name in names} for problem in self.problems]
         gateway = {"mode": self.gateway.mode, "reason": self.gateway.reason} if self.gateway else None
@@ -66,14 +65,10 @@ def examine(nodes: Nodes, *, fetch: bool = True, rules: Sequence[Rule] = RULES, 
         machines={name: result for name, result in results_by_node.items() if isinstance(result, Machine)},
         silent={name: result for name, result in results_by_node.items() if isinstance(result, str)},
     )
-    if not gateway:
-        return Examination(environment.name, tuple(find_problems(site, rules)))
-    recommendation = recommend_gateway_mode(nodes, site)
-    return Examination(
-        environment.name,
-        tuple(find_problems(site, (*rules, lambda _site: iter(recommendation.problems)))),
-        recommendation,
-    )
+    recommendation = recommend_gateway_mode(nodes, site) if gateway else None
+    if recommendation is not None:
+        rules = (*rules, lambda _site: iter(recommendation.problems))
+    return Examination(environment.name, tuple(find_problems(site, rules)), recommendation)
 
 
 def collect_facts(nodes: Nodes, node: Node, *, fetch: bool = False) -> Machine | str:

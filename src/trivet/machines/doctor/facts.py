@@ -22,8 +22,6 @@ class Listener:
 
 @dataclass(frozen=True, slots=True)
 class DiskSpace:
-    """The free space of a file system."""
-
     free_mib: int
     used_percent: float
 
@@ -77,14 +75,14 @@ class Machine:
     @classmethod
     def of(cls, facts: Mapping[str, Any], requested_at: float, received_at: float) -> Machine:
         """Parse the collector's output. Both timestamps are in epoch seconds, by the controller's clock."""
-        known = {item.name for item in fields(cls)}
+        known = {item.name for item in fields(cls)} - {"addresses", "rooms", "listeners"}
         values: dict[str, Any] = {
-            name: tuple(value) if isinstance(value, list) else value for name, value in facts.items()
+            name: tuple(value) if isinstance(value, list) else value for name, value in facts.items() if name in known
         }
         # The machine read its clock between request and response, so only an offset beyond that interval is certain.
         ahead = facts["at"] - min(max(facts["at"], requested_at), received_at)
         return cls(
-            **{name: value for name, value in values.items() if name in known - {"addresses", "rooms", "listeners"}},
+            **values,
             clock_ahead_seconds=ahead,
             addresses={name: tuple(cidrs) for name, cidrs in facts["addresses"].items()},
             rooms={directory: DiskSpace(**space) for directory, space in facts["rooms"].items()},

@@ -69,7 +69,6 @@ class Site:
         return f"trivet ssh {self.environment.label} {node} --machine -- {command}"
 
     def reachable_machines(self) -> Iterator[tuple[Node, Machine]]:
-        """Yield each reachable node with its facts."""
         for node in self.environment.machines:
             if node.name in self.machines:
                 yield node, self.machines[node.name]
@@ -141,7 +140,6 @@ LOGIN_ERRORS = (
 
 
 def check_system(site: Site) -> Iterator[Problem]:
-    """Check the Debian release, systemd and the memory size."""
     wanted = f"debian {site.environment.terms[DEBIAN_VERSION]}"
     for node, machine in site.reachable_machines():
         if machine.system != wanted:
@@ -201,7 +199,6 @@ def balancer_advice(environment: Environment) -> str:
 
 
 def check_gateway_conflicts(site: Site) -> Iterator[Problem]:
-    """Check that no other machine uses a gateway address."""
     if any(machine.is_set_up for machine in site.machines.values()):
         return
     for address in sorted({text for machine in site.machines.values() for text in machine.answering}):
@@ -263,7 +260,6 @@ def check_brick(site: Site) -> Iterator[Problem]:
 
 
 def check_packages(site: Site) -> Iterator[Problem]:
-    """Check that apt works."""
     for node, machine in site.reachable_machines():
         if machine.half_installed:
             reason = f"packages are half installed: {', '.join(machine.half_installed)}"
@@ -371,26 +367,22 @@ def check_backups(site: Site) -> Iterator[Problem]:
 
 
 RULES: tuple[Rule, ...] = (
-    *(
-        check_host_names,
-        check_example_addresses,
-        check_search_package,
-        check_logins,
-        check_system,
-        check_addresses,
-        check_gateway_conflicts,
-        check_admin_networks,
-        check_clocks,
-        check_disk_space,
-        check_brick,
-    ),
-    *(
-        check_packages,
-        check_ports,
-        check_firewalls,
-        check_pending_updates,
-        check_system_settings,
-        check_mail,
-        check_backups,
-    ),
+    check_host_names,
+    check_example_addresses,
+    check_search_package,
+    check_logins,
+    check_system,
+    check_addresses,
+    check_gateway_conflicts,
+    check_admin_networks,
+    check_clocks,
+    check_disk_space,
+    check_brick,
+    check_packages,
+    check_ports,
+    check_firewalls,
+    check_pending_updates,
+    check_system_settings,
+    check_mail,
+    check_backups,
 )

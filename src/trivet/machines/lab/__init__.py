@@ -3,8 +3,8 @@
 
 from __future__ import annotations
 
-from trivet.machines.lab.balancer import balancer_configuration, balancer_of, ensure_balancer
-from trivet.machines.lab.lab import Lab, LabStatus, NodeStatus, grid_of
+from trivet.machines.lab.balancer import balancer_configuration
+from trivet.machines.lab.lab import Lab, LabStatus, grid_of
 from trivet.machines.lab.packet_rules import chaos_device, chaos_table
 from trivet.machines.lab.priorities import LabPriorities
 from trivet.machines.lab.state import LabState
@@ -14,11 +14,8 @@ __all__ = [
     "LabPriorities",
     "LabState",
     "LabStatus",
-    "NodeStatus",
     "balancer_configuration",
-    "balancer_of",
     "chaos_device",
     "chaos_table",
-    "ensure_balancer",
     "grid_of",
 ]

@@ -43,7 +43,6 @@ def balancer_configuration(
     ports: Mapping[int, int] = gateway.BALANCER_PORTS,
     health_port: int = gateway.BALANCER_HEALTH_PORT.default,
     health_page: str = gateway.BALANCER_HEALTH_PAGE.default,
-    header_in_checks: bool = True,
 ) -> str:
     """Render the balancer's HAProxy configuration.
 
@@ -53,7 +52,6 @@ def balancer_configuration(
     Args:
         targets: The nodes' addresses.
         ports: The target port for each listening port.
-        header_in_checks: Whether health checks also send the PROXY header.
     """
     lines = [
         "global",
@@ -74,7 +72,7 @@ def balancer_configuration(
             f"listen port_{listen_port}",
             f"  bind :{listen_port}",
             f"  option httpchk GET {health_page}",
-            f"  default-server send-proxy-v2 check port {health_port} {rate}{' check-send-proxy' * header_in_checks}",
+            f"  default-server send-proxy-v2 check port {health_port} {rate} check-send-proxy",
             *(f"  server {address} {address}:{port}" for address in targets),
         ]
     return "\n".join(lines) + "\n"

@@ -50,17 +50,19 @@ def lower_runner_priority(cgroups: Path = CGROUPS, own_cgroups: Path = OWN_CGROU
     Children that are already running keep their priority, so that a probe measures what customers would see.
     """
     controller = _find_cpu_controller(cgroups, own_cgroups)
-    moved = controller is not None and _enter_runner_cgroup(controller)
+    if controller is None or not _enter_runner_cgroup(controller):
+        yield
+        return
     stopped = threading.Event()
-    if moved:
-        threading.Thread(target=_clear_idle_when_starved, args=(stopped, cgroups), daemon=True).start()
+    threading.Thread(target=_clear_idle_when_starved, args=(stopped, cgroups), daemon=True).start()
     try:
         yield
     finally:
         stopped.set()
-        if controller is not None and moved:
-            _move_to_cgroup(controller.origin)
-            _remove_cgroup(controller.root / RUNNER_CGROUP)
+        _move_to_cgroup(controller.origin)
+        # The cgroup may still contain another runner or a leftover child process.
+        with suppress(OSError):
+            (controller.root / RUNNER_CGROUP).rmdir()
 
 
 @contextmanager
@@ -171,11 +173,3 @@ def _move_to_cgroup(group: Path) -> bool:
     except OSError:
         return False
     return True
-
-
-def _remove_cgroup(group: Path) -> None:
-    """Remove the cgroup, unless it still contains another runner or a leftover child process."""
-    try:
-        group.rmdir()
-    except OSError:
-        return

@@ -86,8 +86,6 @@ class NodeStatus:
 
 @dataclass(frozen=True, slots=True)
 class LabStatus:
-    """The current state of a lab."""
-
     nodes: tuple[NodeStatus, ...]
     gateways: tuple[str, ...]
     urls: tuple[str, ...]
@@ -116,9 +114,7 @@ def grid_of(state: LabState) -> Grid:
 
 
 class Lab:
-    """A named lab on this machine."""
-
-    def __init__(self, name: str = "lab") -> None:
+    def __init__(self, name: str) -> None:
         check_name(name)
         self.name = name
 
@@ -214,32 +210,20 @@ class Lab:
         urls = tuple(f"http://{address}/" for address in state.gateways or [state.balancer])
         return LabStatus(tuple(nodes), tuple(state.gateways), urls)
 
-    def _desired_state(
-        self, like: Environment, scale: float | None, release: str | None, balancer: bool = False
-    ) -> LabState:
+    def _desired_state(self, like: Environment, scale: float | None, release: str | None, balancer: bool) -> LabState:
         if (labs_directory() / self.name / FILE).exists():
             state = LabState.load(self.name)
             if state.like != like.name or len(state.nodes) != len(like.nodes):
-                raise GridError(
-                    f"lab {self.name} was created like {state.like}, not like {like.name}",
-                    f"trivet lab down {self.name}",
-                )
-            if scale is not None and scale != state.scale:
-                raise GridError(
-                    f"lab {self.name} has scale {state.scale:g}, which cannot be changed to {scale:g}",
-                    f"trivet lab down {self.name}",
-                )
-            if release is not None and release != state.release:
-                raise GridError(
-                    f"lab {self.name} runs Debian {state.release}, which cannot be changed to {release}",
-                    f"trivet lab down {self.name}",
-                )
-            if balancer and not state.balancer:
-                raise GridError(
-                    f"cannot add a balancer to lab {self.name}: it uses gateway addresses",
-                    f"trivet lab down {self.name}",
-                )
-            return state
+                conflict = f"lab {self.name} was created like {state.like}, not like {like.name}"
+            elif scale is not None and scale != state.scale:
+                conflict = f"lab {self.name} has scale {state.scale:g}, which cannot be changed to {scale:g}"
+            elif release is not None and release != state.release:
+                conflict = f"lab {self.name} runs Debian {state.release}, which cannot be changed to {release}"
+            elif balancer and not state.balancer:
+                conflict = f"cannot add a balancer to lab {self.name}: it uses gateway addresses"
+            else:
+                return state
+            raise GridError(conflict, f"trivet lab down {self.name}")
         state = LabState(
             name=self.name,
             like=like.name,
@@ -272,7 +256,8 @@ class Lab:
         """Reset the nodes' CPU priorities, which an interrupted change may have left lowered."""
         containers = instances.list_instances()
         for node in state.nodes:
-            if node.name in containers and containers[node.name].grid == state.name and containers[node.name].made:
+            instance = containers.get(node.name)
+            if instance is not None and instance.grid == state.name and instance.made:
                 LabPriorities().restore_node_priority(node.name)
 
     def _write_inventory(self, state: LabState, *, integration: bool) -> None:

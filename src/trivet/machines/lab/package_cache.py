@@ -7,12 +7,12 @@ import contextlib
 import os
 import re
 import signal
-import time
 from pathlib import Path
 
 from trivet.containers.machine import CACHE_DIRECTORY, RUN_DIRECTORY
 from trivet.containers.shell import run
 from trivet.errors import GridError
+from trivet.node.common.wait import wait_until
 
 PORT = 3142
 PACKAGES = ("nginx-light",)
@@ -48,7 +48,6 @@ def _nameservers(resolv_conf: str) -> str:
 
 
 def stop(address: str) -> None:
-    """Stop the cache if it is running."""
     configuration, pid_file = _runtime_files(address)
     pid = pid_file.read_text().strip() if pid_file.exists() else ""
     if pid.isdigit():
@@ -65,9 +64,7 @@ def _stop_nginx(pid: int) -> None:
             return
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, signal_number)
-        deadline = time.monotonic() + 5
-        while _is_nginx(pid) and time.monotonic() < deadline:
-            time.sleep(0.05)
+        wait_until(lambda: not _is_nginx(pid), 5, 0.05)
 
 
 def _is_nginx(pid: int) -> bool:
@@ -109,8 +106,4 @@ http {{
 
 def client_files(host_address: str) -> dict[str, str]:
     """Return the files, as content by path, that make a container use the cache."""
-    return {"/etc/apt/apt.conf.d/01trivet-lab": apt_configuration(host_address)}
-
-
-def apt_configuration(address: str) -> str:
-    return f'Acquire::http::Proxy "http://{address}:{PORT}";\n'
+    return {"/etc/apt/apt.conf.d/01trivet-lab": f'Acquire::http::Proxy "http://{host_address}:{PORT}";\n'}

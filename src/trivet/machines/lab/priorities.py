@@ -16,11 +16,9 @@ class LabPriorities:
     """Adjust CPU priorities to approximate real machines, where nodes and runner do not compete for cores."""
 
     def lower_runner_priority(self) -> AbstractContextManager[None]:
-        """Give the containers priority over the runner."""
         return cores.lower_runner_priority()
 
     def normal_runner_priority(self) -> AbstractContextManager[None]:
-        """Give the runner the same priority as a container."""
         return cores.normal_runner_priority()
 
     def lower_node_priority(self, node: str) -> None:

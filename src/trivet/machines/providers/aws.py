@@ -64,7 +64,7 @@ class AwsProvider:
 
     def check(self, node: Node, size: str = "") -> None:
         """Check that the instance exists, has the node's address, and would survive a stop."""
-        instance = self._find("check", node.name, node)
+        instance = self._find("check", node)
         reasons = resize_blockers(instance, node, self._settings.instance_types)
         if reasons:
             raise InputError(
@@ -79,16 +79,17 @@ class AwsProvider:
 
     def stop(self, node: Node) -> None:
         """Shut the instance down gracefully, and wait until EC2 reports it as stopped."""
-        self._play("stop", node.name, "aws_stop.yml", self._instance_id_variable(node, "stop"))
+        self._run_on_instance("stop", node, "aws_stop.yml")
 
     def resize(self, node: Node, size: str) -> None:
         """Change the type of the stopped instance, unless it already has that type."""
-        variables = {"trivet_aws_instance_type": self._settings.instance_type(size)}
-        self._play("resize", node.name, "aws_resize.yml", self._instance_id_variable(node, "resize") | variables)
+        self._run_on_instance(
+            "resize", node, "aws_resize.yml", trivet_aws_instance_type=self._settings.instance_type(size)
+        )
 
     def start(self, node: Node) -> None:
         """Start the instance and wait for SSH."""
-        self._play("start", node.name, "aws_start.yml", self._instance_id_variable(node, "start"))
+        self._run_on_instance("start", node, "aws_start.yml")
         self._on_progress(f"waiting for SSH on {node.name}")
         self._wait(self._environment, node)
 
@@ -103,7 +104,8 @@ class AwsProvider:
         """
         login = str(self._environment.variables.get("ansible_user", "root"))
         variables = self._settings.machine(size) | {"trivet_aws_name": name, "trivet_aws_root_login": login == "root"}
-        instance = self._play("create", name, "aws_create.yml", self._tags() | variables)
+        tags = {"trivet_aws_tag": ENVIRONMENT_TAG, "trivet_aws_environment": self._settings.environment}
+        instance = self._run("create", name, "aws_create.yml", tags | variables).get("instance") or {}
         private_address = str(instance.get("private_ip_address") or "")
         if not private_address:
             raise TrivetError(
@@ -129,10 +131,9 @@ class AwsProvider:
 
         An instance without the environment's tag is never terminated.
         """
-        instance = self._lookup("delete", node.name, node)
+        instance = self._lookup("delete", node)
         if instance is None:
             return
-        self._verify_address(instance, node)
         if (instance.get("tags") or {}).get(ENVIRONMENT_TAG) != self._environment.name:
             raise InputError(
                 f"refusing to terminate {node.name} ({instance['instance_id']}): it has no tag "
@@ -140,32 +141,31 @@ class AwsProvider:
                 f"aws ec2 terminate-instances --region {self._settings.region} "
                 f"--instance-ids {instance['instance_id']}, if it is no longer needed",
             )
-        self._play("delete", node.name, "aws_delete.yml", {"trivet_aws_instance_id": instance["instance_id"]})
+        self._run("delete", node.name, "aws_delete.yml", {"trivet_aws_instance_id": instance["instance_id"]})
         self._ids.pop(node.name, None)
 
-    def _instance_id_variable(self, node: Node, action: str) -> dict[str, Any]:
-        """Return the playbook variable with the node's instance id, which is looked up and verified only once."""
+    def _run_on_instance(self, action: str, node: Node, playbook: str, **variables: str) -> None:
+        """Run a playbook with the node's instance id, which is looked up and verified only once."""
         if node.name not in self._ids:
-            self._find(action, node.name, node)
-        return {"trivet_aws_instance_id": self._ids[node.name]}
+            self._find(action, node)
+        self._run(action, node.name, playbook, {"trivet_aws_instance_id": self._ids[node.name], **variables})
 
-    def _find(self, action: str, name: str, node: Node) -> Instance:
-        instance = self._lookup(action, name, node)
+    def _find(self, action: str, node: Node) -> Instance:
+        instance = self._lookup(action, node)
         if instance is None:
             instance_id = node.variables.get("trivet_aws_instance_id")
-            tags = f"with the tags Name={name} and {ENVIRONMENT_TAG}={self._environment.name}"
+            tags = f"with the tags Name={node.name} and {ENVIRONMENT_TAG}={self._environment.name}"
             raise InputError(
-                f"{action} {name}: there is no instance {instance_id or tags} in {self._settings.region}",
+                f"{action} {node.name}: there is no instance {instance_id or tags} in {self._settings.region}",
                 f"aws ec2 describe-instances --region {self._settings.region}; "
                 "then set trivet_aws_instance_id for the host",
             )
-        self._verify_address(instance, node)
-        self._ids[name] = str(instance["instance_id"])
+        self._ids[node.name] = str(instance["instance_id"])
         return instance
 
-    def _lookup(self, action: str, name: str, node: Node) -> Instance | None:
-        """Return the node's instance, or None. Raise an InputError if several match."""
-        instance_id = str(node.variables.get("trivet_aws_instance_id") or "")
+    def _lookup(self, action: str, node: Node) -> Instance | None:
+        """Return the node's instance, or None. Raise an InputError if several match, or if its address is wrong."""
+        name, instance_id = node.name, str(node.variables.get("trivet_aws_instance_id") or "")
         selector = (
             {"instance-id": instance_id}
             if instance_id
@@ -174,14 +174,14 @@ class AwsProvider:
         filters = {**selector, "instance-state-name": list(LIVE_STATES)}
         matches = self._run(action, name, "aws_find.yml", {"trivet_aws_filters": filters}).get("instances") or []
         if len(matches) > 1:
-            ids = ", ".join(str(instance["instance_id"]) for instance in matches)
+            ids = ", ".join(str(match["instance_id"]) for match in matches)
             raise InputError(
                 f"{action} {name}: {len(matches)} instances have the tags of {name}: {ids}",
                 f"set trivet_aws_instance_id of {name} in {self._environment.inventory}",
             )
-        return matches[0] if matches else None
-
-    def _verify_address(self, instance: Instance, node: Node) -> None:
+        if not matches:
+            return None
+        instance: Instance = matches[0]
         addresses = [instance.get("private_ip_address"), instance.get("public_ip_address")]
         if node.address not in addresses:
             actual = " and ".join(str(address) for address in addresses if address)
@@ -190,12 +190,6 @@ class AwsProvider:
                 f"but the inventory has {node.address}",
                 self._describe_command(str(instance["instance_id"])),
             )
-
-    def _tags(self) -> dict[str, Any]:
-        return {"trivet_aws_tag": ENVIRONMENT_TAG, "trivet_aws_environment": self._settings.environment}
-
-    def _play(self, action: str, name: str, playbook: str, variables: Mapping[str, Any]) -> Instance:
-        instance: Instance = self._run(action, name, playbook, variables).get("instance") or {}
         return instance
 
     def _run(self, action: str, name: str, playbook: str, variables: Mapping[str, Any]) -> dict[str, Any]:
@@ -226,8 +220,7 @@ class AwsProvider:
 def resize_blockers(instance: Instance, node: Node, instance_types: Mapping[str, str]) -> list[str]:
     """Return the reasons why an instance cannot safely be stopped and resized.
 
-    Args:
-        instance: As returned by ``amazon.aws.ec2_instance_info``.
+    ``instance`` is a result of ``amazon.aws.ec2_instance_info``.
     """
     reasons = []
     if instance.get("root_device_type") != "ebs":
@@ -239,17 +232,11 @@ def resize_blockers(instance: Instance, node: Node, instance_types: Mapping[str,
             f"its type {instance.get('instance_type')} is not in trivet_aws_instance_types "
             f"({', '.join(instance_types.values())}), so the new type might need different drivers"
         )
-    if node.ssh_host in _ephemeral_addresses(instance):
+    associations = [interface.get("association") or {} for interface in instance.get("network_interfaces") or []]
+    # EC2 releases the public addresses that Amazon owns.
+    if node.ssh_host in [str(item.get("public_ip")) for item in associations if item.get("ip_owner_id") == "amazon"]:
         reasons.append(
             f"SSH connects to {node.ssh_host}, which is not an Elastic IP and is released when the instance stops; "
             "use the private address, or an Elastic IP"
         )
     return reasons
-
-
-def _ephemeral_addresses(instance: Instance) -> list[str]:
-    """Return the public addresses that EC2 releases at the next stop. Their owner is ``amazon``."""
-    associations = [interface.get("association") or {} for interface in instance.get("network_interfaces") or []]
-    return [
-        str(association.get("public_ip")) for association in associations if association.get("ip_owner_id") == "amazon"
-    ]

@@ -48,7 +48,6 @@ class AwsSettings:
 
     @classmethod
     def of(cls, environment: Environment) -> AwsSettings:
-        """Read and validate the settings of an environment."""
         texts = {
             key: _string_setting(environment, f"trivet_aws_{key}")
             for key in ("region", "endpoint", "profile", "image", "subnet", "key_name")
@@ -67,7 +66,6 @@ class AwsSettings:
         )
 
     def instance_type(self, size: str) -> str:
-        """Return the EC2 instance type for a size, or raise an InputError."""
         size_named(size)
         if size not in self.instance_types:
             known = ", ".join(self.instance_types)

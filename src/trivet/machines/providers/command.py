@@ -25,7 +25,6 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import time
 from dataclasses import asdict
 from typing import IO, Any
 
@@ -33,6 +32,7 @@ from trivet.errors import InputError, TrivetError
 from trivet.machines.providers.progress import ProgressCallback, ignore_progress
 from trivet.model.environment import Environment, Node
 from trivet.model.size import Size, size_named
+from trivet.node.common.wait import attempts
 
 TIMEOUT_SECONDS = 1800
 GRACE_SECONDS = 10
@@ -40,8 +40,6 @@ POLL_SECONDS = 0.05
 
 
 class CommandProvider:
-    """A provider that calls ``trivet_provider_command``."""
-
     def __init__(self, environment: Environment, on_progress: ProgressCallback = ignore_progress) -> None:
         program = str(environment.variables.get("trivet_provider_command") or "")
         if not program or shutil.which(program) is None:
@@ -115,35 +113,36 @@ class CommandProvider:
             "size": asdict(size) if size else None,
             "environment": self._environment.name,
         }
+        variables = {
+            "TRIVET_NODE": name,
+            "TRIVET_ADDRESS": address or "",
+            "TRIVET_ENVIRONMENT": self._environment.name,
+            "TRIVET_SIZE": size.name if size else "",
+        }
+        if size:
+            variables |= {"TRIVET_CPUS": str(size.cpus), "TRIVET_MEMORY_MIB": str(size.memory_mib)}
         # Use files, not pipes: a program that outlives Trivet must not block or be killed when it prints.
         with tempfile.TemporaryFile() as stdin, tempfile.TemporaryFile() as output, tempfile.TemporaryFile() as errors:
             stdin.write(json.dumps(request).encode() + b"\n")
             stdin.seek(0)
-            process = self._start(
-                [self._program, action, name], _environment_variables(request, size), stdin, output, errors
-            )
+            try:
+                process = subprocess.Popen(
+                    [self._program, action, name],
+                    env={**os.environ, **variables},
+                    stdin=stdin,
+                    stdout=output,
+                    stderr=errors,
+                    # In its own session, Ctrl-C does not reach the program and cannot leave a machine half stopped.
+                    start_new_session=True,
+                )
+            except OSError as error:
+                raise TrivetError(f"{call} could not be started: {error.strerror}") from error
             responses = _ResponseReader(output, call, self._on_progress)
             _wait(process, call, responses)
             if process.returncode != 0:
                 reason = _last_lines(errors) or _last_lines(output) or "no output"
                 raise TrivetError(f"{call} failed with exit code {process.returncode}: {reason}")
             return responses.finish()
-
-    def _start(
-        self, argv: list[str], variables: dict[str, str], stdin: IO[bytes], output: IO[bytes], errors: IO[bytes]
-    ) -> subprocess.Popen[bytes]:
-        try:
-            return subprocess.Popen(
-                argv,
-                env={**os.environ, **variables},
-                stdin=stdin,
-                stdout=output,
-                stderr=errors,
-                # In its own session, Ctrl-C does not reach the program and cannot leave a machine half stopped.
-                start_new_session=True,
-            )
-        except OSError as error:
-            raise TrivetError(f"{' '.join(argv)} could not be started: {error.strerror}") from error
 
 
 class _ResponseReader:
@@ -175,7 +174,6 @@ class _ResponseReader:
         """
         self.read()
         self._parse_line(self._partial_line)
-        self._partial_line = b""
         if self._malformed:
             raise TrivetError(
                 f"{self._call} printed {self._malformed}, which is not JSON; a line that starts with {{ must "
@@ -198,43 +196,25 @@ class _ResponseReader:
         self._responses |= response
 
 
-def _environment_variables(request: dict[str, Any], size: Size | None) -> dict[str, str]:
-    variables = {
-        "TRIVET_NODE": request["node"],
-        "TRIVET_ADDRESS": request["address"] or "",
-        "TRIVET_ENVIRONMENT": request["environment"],
-        "TRIVET_SIZE": size.name if size else "",
-    }
-    if size:
-        variables |= {"TRIVET_CPUS": str(size.cpus), "TRIVET_MEMORY_MIB": str(size.memory_mib)}
-    return variables
-
-
 def _wait(process: subprocess.Popen[bytes], call: str, responses: _ResponseReader) -> None:
     """Wait for the program to exit. On timeout, terminate its process group and raise a TrivetError."""
-    deadline = time.monotonic() + TIMEOUT_SECONDS
-    while process.poll() is None:
+    for _ in attempts(TIMEOUT_SECONDS, POLL_SECONDS):
+        if process.poll() is not None:
+            return
         responses.read()
-        if time.monotonic() > deadline:
-            _terminate(process)
-            raise TrivetError(
-                f"{call} timed out after {TIMEOUT_SECONDS} s, and was terminated with its child processes",
-                "check the machine at your provider; the action can safely be repeated",
-            )
-        time.sleep(POLL_SECONDS)
-
-
-def _terminate(process: subprocess.Popen[bytes]) -> None:
-    """Terminate the program's process group with SIGTERM, then with SIGKILL."""
     for number in (signal.SIGTERM, signal.SIGKILL):
         with contextlib.suppress(ProcessLookupError):
             # A session leader's pid is also its process group id.
             os.killpg(process.pid, number)
         with contextlib.suppress(subprocess.TimeoutExpired):
             process.wait(GRACE_SECONDS)
+    raise TrivetError(
+        f"{call} timed out after {TIMEOUT_SECONDS} s, and was terminated with its child processes",
+        "check the machine at your provider; the action can safely be repeated",
+    )
 
 
-def _last_lines(stream: IO[bytes], lines: int = 3) -> str:
+def _last_lines(stream: IO[bytes]) -> str:
     size = os.fstat(stream.fileno()).st_size
     text = os.pread(stream.fileno(), 4096, max(0, size - 4096)).decode(errors="replace")
-    return " / ".join(text.strip().splitlines()[-lines:])
+    return " / ".join(text.strip().splitlines()[-3:])

@@ -64,7 +64,6 @@ class Provider(Protocol):
 
 
 def provider_for(environment: Environment, on_progress: ProgressCallback = ignore_progress) -> Provider:
-    """Return the provider named by the inventory's ``trivet_provider``."""
     name = environment.provider
     if name == "incus":
         return IncusProvider(environment)

@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable
 from dataclasses import replace
 
@@ -11,6 +10,7 @@ from trivet.errors import TrivetError
 from trivet.machines.remote import Nodes
 from trivet.machines.remote.login import manual_login_command
 from trivet.model.environment import Environment, Node
+from trivet.node.common.wait import attempts
 
 WAIT_SECONDS = 600
 PAUSE_SECONDS = 2
@@ -20,9 +20,8 @@ WaitForSsh = Callable[[Environment, Node], None]
 
 def wait_for_ssh(environment: Environment, node: Node) -> None:
     """Wait until a command can be run over SSH. Raise a TrivetError on timeout or on a host key error."""
-    deadline = time.monotonic() + WAIT_SECONDS
     with Nodes(environment) as nodes:
-        while True:
+        for _ in attempts(WAIT_SECONDS, PAUSE_SECONDS):
             result = nodes.run(node, ["true"], timeout=20)
             if result.code == 0:
                 return
@@ -33,12 +32,10 @@ def wait_for_ssh(environment: Environment, node: Node) -> None:
                     f"ssh-keygen -R {node.ssh_host}; {manual_login_command(node)} true, to accept the new key, "
                     "but only if you know that the machine was recreated",
                 )
-            if time.monotonic() > deadline:
-                raise TrivetError(
-                    f"{node.name} is running, but SSH still fails after {WAIT_SECONDS} s: {result.error}",
-                    f"{manual_login_command(node)} true",
-                )
-            time.sleep(PAUSE_SECONDS)
+        raise TrivetError(
+            f"{node.name} is running, but SSH still fails after {WAIT_SECONDS} s: {result.error}",
+            f"{manual_login_command(node)} true",
+        )
 
 
 def _host_key_error(error: str) -> str:

@@ -22,14 +22,14 @@ NON_INTERACTIVE_FLAGS = ("-n", "--non-interactive")
 SUDO = ("sudo", "ansible.builtin.sudo")
 
 
-def ssh_command(node: Node, *own: str) -> list[str]:
+def ssh_command(node: Node, *overrides: str) -> list[str]:
     """Return the ssh argv for a node, with timeouts and the inventory's options, but without the destination.
 
     Args:
         overrides: Options that take precedence over the inventory's.
     """
     command = [
-        "ssh", "-T", *own, *UNATTENDED_SSH,
+        "ssh", "-T", *overrides, *UNATTENDED_SSH,
         "-o", "BatchMode=yes",
         "-o", f"ConnectTimeout={CONNECT_SECONDS}",
         "-o", "ServerAliveInterval=3", "-o", "ServerAliveCountMax=3",
@@ -46,7 +46,7 @@ def manual_login_command(node: Node) -> str:
     return shlex.join(["ssh", *_options(node), node.login])
 
 
-def _options(node: Node, *more: str) -> list[str]:
+def _options(node: Node, *extra_variables: str) -> list[str]:
     """Return a node's ssh options from the inventory. The options in ``extra_variables`` take precedence."""
     variables = node.variables
     options = []
@@ -54,7 +54,7 @@ def _options(node: Node, *more: str) -> list[str]:
         options += ["-i", str(variables["ansible_ssh_private_key_file"])]
     if variables.get("ansible_port"):
         options += ["-p", str(variables["ansible_port"])]
-    for name in (*more, "ansible_ssh_common_args", "ansible_ssh_extra_args"):
+    for name in (*extra_variables, "ansible_ssh_common_args", "ansible_ssh_extra_args"):
         options += shlex.split(str(variables.get(name) or ""))
     return options
 
@@ -76,13 +76,7 @@ def become_argv(node: Node) -> list[str]:
 
 
 def become_password(node: Node) -> str:
-    """Return the sudo password, or "" if the inventory has none."""
     return str(node.variables.get("ansible_become_password") or "")
-
-
-def as_root(node: Node, command: Sequence[str]) -> str:
-    """Return a shell line that prints the output marker and then runs a command as root."""
-    return with_marker(as_root_line(node, command, terminal=False))
 
 
 def as_root_line(node: Node, command: Sequence[str], *, terminal: bool) -> str:
@@ -109,11 +103,6 @@ def stdin_preamble(node: Node) -> bytes:
     return f"{password}\n{OUTPUT_MARKER}\n".encode() if password else b""
 
 
-def with_marker(line: str) -> str:
-    """Prefix a shell line with a command that prints the output marker."""
-    return f"echo {shlex.quote(OUTPUT_MARKER)}; exec {line}"
-
-
 def strip_banner(output: str) -> str:
     """Return the output after the marker, or all of it if there is no marker."""
     before, mark, after = output.partition(f"{OUTPUT_MARKER}\n")
@@ -121,5 +110,5 @@ def strip_banner(output: str) -> str:
 
 
 def argv_with_marker(command: Sequence[str]) -> list[str]:
-    """Add the output marker to an argv whose last argument is a shell line."""
-    return [*command[:-1], with_marker(command[-1])]
+    """Make an argv whose last argument is a shell line print the output marker first."""
+    return [*command[:-1], f"echo {shlex.quote(OUTPUT_MARKER)}; exec {command[-1]}"]

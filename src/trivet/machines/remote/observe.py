@@ -29,10 +29,15 @@ class Observation:
 
 
 def desired_state(environment: Environment) -> DesiredState:
+    def expected(node: Node) -> ExpectedNode:
+        # Use `trivet ssh`: the operator may not reach the private address, and the login user is not always root.
+        shell = f"trivet ssh {environment.label} {node.name} --machine --"
+        return ExpectedNode(node.name, node.address, in_service=node.in_service, shell=shell)
+
     return DesiredState(
         environment=environment.name,
-        nodes=tuple(_desired_node_state(environment, node) for node in environment.nodes),
-        web_nodes=tuple(_desired_node_state(environment, node) for node in environment.web_nodes),
+        nodes=tuple(map(expected, environment.nodes)),
+        web_nodes=tuple(map(expected, environment.web_nodes)),
         gateways=environment.gateways,
         terms=environment.terms,
         label=environment.label,
@@ -40,12 +45,6 @@ def desired_state(environment: Environment) -> DesiredState:
         served_by_release=environment.application is not None and environment.application.role is None,
         checked_within_seconds=2 * environment.balancer.checks.notice_seconds if environment.balancer else None,
     )
-
-
-def _desired_node_state(environment: Environment, node: Node) -> ExpectedNode:
-    # Use `trivet ssh`: the operator may not reach the private address, and the login user is not always root.
-    shell = f"trivet ssh {environment.label} {node.name} --machine --"
-    return ExpectedNode(node.name, node.address, in_service=node.in_service, shell=shell)
 
 
 def observe(nodes: Nodes, *, pause_seconds: float = 0.0, heal_from: Node | None = None) -> Observation:

@@ -31,5 +31,4 @@ class RemoteResult:
 
     @classmethod
     def unreachable(cls, node: str, reason: str) -> RemoteResult:
-        """Return the result for an unreachable node."""
         return cls(node, UNREACHABLE_EXIT_CODE, "", reason)

@@ -29,7 +29,7 @@ class AgentSession:
         preface: Bytes to send first, for sudo.
     """
 
-    def __init__(self, node: str, command: Sequence[str], preface: bytes = b"") -> None:
+    def __init__(self, node: str, command: Sequence[str], preface: bytes) -> None:
         self._node = node
         self._unread = b""
         # In its own session, Ctrl-C does not reach ssh and cannot interrupt a step halfway.
@@ -59,7 +59,7 @@ class AgentSession:
             if not self._send(arguments):
                 self.close()
                 return None
-            line = self._read_message(timeout)
+            line = _parse_object(self._read_line(timeout) or b"")
         except BaseException:
             # After Ctrl-C, the next request would otherwise receive the response to this one.
             self.kill()
@@ -108,11 +108,6 @@ class AgentSession:
             return False
         return True
 
-    def _read_message(self, timeout: float) -> dict[str, Any] | None:
-        """Read the next line as a JSON object. Return None on timeout or if it is not one."""
-        raw_line = self._read_line(timeout)
-        return None if raw_line is None else _parse_object(raw_line)
-
     def _read_line(self, timeout: float) -> bytes | None:
         """Read the next line. Return None on timeout or end of output."""
         deadline = time.monotonic() + timeout
@@ -130,7 +125,6 @@ class AgentSession:
 
 
 def _parse_object(line: bytes) -> dict[str, Any] | None:
-    """Parse a JSON object. Return None for anything else."""
     try:
         parsed = json.loads(line)
     except ValueError:

@@ -15,11 +15,10 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from functools import partial
 from pathlib import Path
-from types import TracebackType
 from typing import IO, Any, TypeVar
 
 from trivet.errors import ChangeHalted, RemoteError
-from trivet.machines.remote.login import argv_with_marker, as_root, ssh_command, stdin_preamble, strip_banner
+from trivet.machines.remote.login import argv_with_marker, as_root_line, ssh_command, stdin_preamble, strip_banner
 from trivet.machines.remote.result import RemoteResult
 from trivet.machines.remote.session import AgentSession, ReconnectingSession
 from trivet.model.environment import Environment, Node
@@ -52,9 +51,7 @@ class Nodes:
     def __enter__(self) -> Nodes:
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def __exit__(self, _kind: object, error: BaseException | None, _trace: object) -> None:
         if not self._owns_connections:
             return
         if isinstance(error, RemoteError | ChangeHalted) and not error.next_command:
@@ -212,16 +209,11 @@ class Nodes:
     def _build_argv(self, node: Node, command: Sequence[str]) -> list[str]:
         """Return the local argv that prints the output marker and runs a command on a node as root."""
         if node.door is None:
-            return [*self._connection(node), as_root(node, command)]
+            path = f"ControlPath={self._socket(node)}"
+            ssh = ssh_command(node, "-o", "ControlMaster=auto", "-o", "ControlPersist=300", "-o", path)
+            return argv_with_marker([*ssh, node.login, as_root_line(node, command, terminal=False)])
         exec_argv = node.door.command(command, terminal=False)
         return self._build_argv(node.door.machine, exec_argv) if node.door.machine else argv_with_marker(exec_argv)
-
-    def _connection(self, node: Node) -> list[str]:
-        path = f"ControlPath={self._socket(node)}"
-        return [
-            *ssh_command(node, "-o", "ControlMaster=auto", "-o", "ControlPersist=300", "-o", path),
-            node.login,
-        ]
 
     def _socket(self, node: Node) -> Path:
         # Include the address: the id of a removed web node is reused for another machine.
@@ -249,7 +241,6 @@ def _open_stdin(node: Node, source: Path | str) -> Iterator[IO[bytes]]:
 
 
 def _close_master(socket: Path) -> None:
-    """Close the master connection at a control path, if there is one."""
     argv = ["ssh", "-o", f"ControlPath={socket}", "-O", "exit", "none"]
     with suppress(subprocess.TimeoutExpired):
         subprocess.run(argv, capture_output=True, timeout=10, check=False)

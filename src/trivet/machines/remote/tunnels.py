@@ -6,12 +6,12 @@ from __future__ import annotations
 import http.client
 import socket
 import subprocess
-import time
-from types import TracebackType
+from contextlib import closing
 
 from trivet.errors import RemoteError
 from trivet.machines.remote.login import ssh_command
 from trivet.model.environment import Environment
+from trivet.node.common.wait import attempts
 from trivet.node.specs.web import NGINX_PORT
 
 OPEN_SECONDS = 15
@@ -46,15 +46,8 @@ class WebTunnels:
         port = self._environment.terms[NGINX_PORT]
         for node in self._environment.nodes:
             forward = f"127.0.0.1:{self._ports[node.name]}:127.0.0.1:{port}"
-            command = [
-                *ssh_command(node, "-o", "ControlPath=none"),
-                "-N",
-                "-o",
-                "ExitOnForwardFailure=yes",
-                "-L",
-                forward,
-                node.login,
-            ]
+            ssh = ssh_command(node, "-o", "ControlPath=none")
+            command = [*ssh, "-N", "-o", "ExitOnForwardFailure=yes", "-L", forward, node.login]
             self._processes.append(
                 subprocess.Popen(
                     command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
@@ -71,9 +64,7 @@ class WebTunnels:
             self.close()
             raise
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def __exit__(self, *_error: object) -> None:
         self.close()
 
     def close(self) -> None:
@@ -92,21 +83,16 @@ def _free_port() -> int:
 
 def _wait_for_response(name: str, port: int) -> None:
     """Wait for an HTTP response. The local port accepts connections even if the node's sshd forbids forwarding."""
-    deadline = time.monotonic() + OPEN_SECONDS
-    while True:
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=OPEN_SECONDS)
-        try:
-            connection.request("HEAD", "/")
-            connection.getresponse()
-        except (OSError, http.client.HTTPException) as error:
-            if time.monotonic() >= deadline:
-                raise RemoteError(
-                    f"cannot reach the web server of {name} through an SSH tunnel within {OPEN_SECONDS} s: {error}",
-                    "enable AllowTcpForwarding in /etc/ssh/sshd_config there; "
-                    "run the probe from the controller, because a grid machine's key cannot forward ports",
-                ) from error
-            time.sleep(0.1)
-        else:
-            return
-        finally:
-            connection.close()
+    for _ in attempts(OPEN_SECONDS, 0.1):
+        with closing(http.client.HTTPConnection("127.0.0.1", port, timeout=OPEN_SECONDS)) as connection:
+            try:
+                connection.request("HEAD", "/")
+                connection.getresponse()
+                return
+            except (OSError, http.client.HTTPException) as error:
+                last_error = error
+    raise RemoteError(
+        f"cannot reach the web server of {name} through an SSH tunnel within {OPEN_SECONDS} s: {last_error}",
+        "enable AllowTcpForwarding in /etc/ssh/sshd_config there; "
+        "run the probe from the controller, because a grid machine's key cannot forward ports",
+    ) from last_error

@@ -17,6 +17,5 @@ NAME = "hetzner"
 
 
 def require_hcloud() -> None:
-    """Raise an InputError if ``hcloud`` is not installed."""
     if importlib.util.find_spec("hcloud") is None:
         raise InputError(f"provider {NAME} needs hcloud, which is not installed", "pip install 'trivet[hetzner]'")

@@ -44,7 +44,6 @@ class ServerType:
 
     @classmethod
     def of(cls, server_type: BoundServerType) -> ServerType:
-        """Convert an ``hcloud`` server type."""
         locations = server_type.locations or []
         return cls(
             name=str(server_type.name),
@@ -79,22 +78,21 @@ class Catalogue:
         return [ServerType.of(server_type) for server_type in server_types]
 
     def location(self, name: str) -> BoundLocation:
-        """Return a location by name, or raise an InputError."""
-        match = next((location for location in self.locations if location.name == name), None)
-        if match is None:
-            known = ", ".join(f"{location.name} ({location.city})" for location in self.locations)
-            raise InputError(f"Hetzner has no location {name!r}; it has {known}")
-        return match
+        for location in self.locations:
+            if location.name == name:
+                return location
+        known = ", ".join(f"{location.name} ({location.city})" for location in self.locations)
+        raise InputError(f"Hetzner has no location {name!r}; it has {known}")
 
     def server_type(self, name: str) -> ServerType:
-        """Return a server type by name, or raise an InputError."""
-        match = next((server_type for server_type in self._types if server_type.name == name), None)
-        if match is None:
-            raise InputError(f"Hetzner has no server type {name}", f"set another one in {PREFIX}server_types")
-        return match
+        for server_type in self._types:
+            if server_type.name == name:
+                return server_type
+        raise InputError(f"Hetzner has no server type {name}", f"set another one in {PREFIX}server_types")
 
-    def available_server_type(self, name: str, location: str) -> ServerType:
-        """Return a server type by name. Raise an InputError if it cannot be ordered in the location now."""
+    def available_server_type(self, settings: Settings, size: str) -> ServerType:
+        """Return the server type for a size. Raise an InputError if it cannot be ordered in the location now."""
+        name, location = settings.server_type(size), settings.location
         server_type = self.server_type(name)
         if location not in server_type.available:
             raise InputError(
@@ -104,7 +102,6 @@ class Catalogue:
         return server_type
 
     def image(self, debian_version: str, server_type: ServerType) -> BoundImage:
-        """Return the Debian image for a server type, or raise an InputError."""
         name, images = f"debian-{debian_version}", self._cloud.client.images
         image = self._cloud.call_with_retries(
             f"looking up the image {name}", lambda: images.get_by_name_and_architecture(name, server_type.architecture)
@@ -141,12 +138,11 @@ class Catalogue:
                 f"Hetzner currently has no server of size {initial_size} in {location}",
                 "use another --location or --size",
             )
-        candidates = [server_type for server_type in offered if server_type.disk_gb >= initial_type.disk_gb]
-        chosen = {
-            name: next((server_type for server_type in candidates if server_type.fits(size)), None)
-            for name, size in SIZES.items()
-        }
-        return {name: server_type.name for name, server_type in chosen.items() if server_type is not None}
+        chosen = {}
+        for name, size in SIZES.items():
+            if fitting := [item for item in offered if item.fits(size) and item.disk_gb >= initial_type.disk_gb]:
+                chosen[name] = fitting[0].name
+        return chosen
 
     def price(self, settings: Settings, size: str, nodes: int) -> Price:
         """Return the monthly price of the service nodes, their volumes and addresses, and the load balancer."""

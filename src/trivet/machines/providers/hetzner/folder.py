@@ -20,18 +20,14 @@ from trivet.user_input import trim_pasted
 
 PROVIDER_DIRECTORY = Path(".hetzner")
 """Hidden, so that Ansible ignores it: the token must not become a variable or reach a node, lab or grid machine."""
-TOKEN, KEY, KNOWN_HOSTS = (
-    PROVIDER_DIRECTORY / "token.yml",
-    PROVIDER_DIRECTORY / "id_ed25519",
-    PROVIDER_DIRECTORY / "known_hosts",
-)
+TOKEN = PROVIDER_DIRECTORY / "token.yml"
+KEY = PROVIDER_DIRECTORY / "id_ed25519"
+KNOWN_HOSTS = PROVIDER_DIRECTORY / "known_hosts"
 SETTINGS = Path("group_vars/all/environment.yml")
 NODE_HEADER = "---\n# Written by provider hetzner: the machine's SSH address and private interface.\n"
 
 
 class InventoryFiles:
-    """Read and write the provider's files in an inventory directory."""
-
     def __init__(self, inventory: Path) -> None:
         if inventory.is_file():
             raise InputError(
@@ -42,7 +38,6 @@ class InventoryFiles:
 
     @property
     def token_advice(self) -> str:
-        """Instructions for replacing the API token."""
         edit = f"ansible-vault edit --vault-password-file {vault_password_file()} {self.path / TOKEN}"
         return f"{edit}, and enter a read-write token for the same project"
 
@@ -63,7 +58,6 @@ class InventoryFiles:
         write_vault(self.path / TOKEN, {"token": token})
 
     def ensure_key(self) -> None:
-        """Generate the SSH key pair if it is missing."""
         key = self.path / KEY
         if not key.exists():
             key.parent.mkdir(exist_ok=True)
@@ -88,10 +82,10 @@ class InventoryFiles:
         return self._host_vars_file(name).exists()
 
     def save_node(self, name: str, public: str, private: str, interface: str) -> None:
-        """Write a node's addresses and private interface to its host_vars."""
         host_vars = {"ansible_host": public, "trivet_address": private, "trivet_interface": interface}
-        self._host_vars_file(name).parent.mkdir(parents=True, exist_ok=True)
-        replace_file(self._host_vars_file(name), NODE_HEADER + yaml.safe_dump(host_vars))
+        file = self._host_vars_file(name)
+        file.parent.mkdir(parents=True, exist_ok=True)
+        replace_file(file, NODE_HEADER + yaml.safe_dump(host_vars))
 
     def remove_node(self, name: str) -> None:
         """Remove a node's host_vars, because Hetzner will reassign its public address to another customer."""

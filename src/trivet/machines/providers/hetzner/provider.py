@@ -22,7 +22,7 @@ from trivet.machines.providers.hetzner.removal import delete_resource, is_protec
 from trivet.machines.providers.hetzner.resources import RESIZE_SECONDS, Kind, Resources
 from trivet.machines.providers.hetzner.settings import FIRST_WEB_HOST, PREFIX, Settings
 from trivet.machines.providers.hetzner.shared_resources import SharedResources
-from trivet.machines.providers.progress import ProgressCallback, ignore_progress
+from trivet.machines.providers.progress import ProgressCallback
 from trivet.model.environment import Environment, Node
 from trivet.model.size import Size
 from trivet.node.specs.host import DEBIAN_VERSION
@@ -34,7 +34,7 @@ USER_DATA = "#cloud-config\nmanage_etc_hosts: false\n"
 class HetznerProvider:
     """Create, stop, resize, start and delete servers. A service node has a volume and a persistent public address."""
 
-    def __init__(self, environment: Environment, on_progress: ProgressCallback = ignore_progress) -> None:
+    def __init__(self, environment: Environment, on_progress: ProgressCallback) -> None:
         self._environment = environment
         self._on_progress = on_progress
         self.settings = Settings.of(environment)
@@ -55,7 +55,7 @@ class HetznerProvider:
         self.balancer.check()
         if not size or server.server_type.name == self.settings.server_type(size):
             return
-        server_type = self.catalogue.available_server_type(self.settings.server_type(size), self.settings.location)
+        server_type = self.catalogue.available_server_type(self.settings, size)
         advice = f"set another type for size {size} in {PREFIX}server_types"
         if server_type.disk_gb < server.primary_disk_size:
             raise InputError(
@@ -110,7 +110,7 @@ class HetznerProvider:
         self.provision_server(name, size, address)
         return self.prepare_server(name)
 
-    def provision_server(self, name: str, size: str, address: str | None = None) -> None:
+    def provision_server(self, name: str, size: str, address: str | None) -> None:
         """Run the API steps of :meth:`create`. Afterwards the server is running, but may not accept logins yet."""
         network = self.shared_resources.network()
         server = self.resources.ensure(Kind.SERVER, name, lambda: self._create_server(name, size))
@@ -146,19 +146,21 @@ class HetznerProvider:
 
     def check_create(self, name: str, size: str, address: str | None = None) -> None:
         """Check that a new server can be created, before the old one is deleted."""
-        server_type = self.catalogue.available_server_type(self.settings.server_type(size), self.settings.location)
+        server_type = self.catalogue.available_server_type(self.settings, size)
         self.catalogue.image(self._environment.terms[DEBIAN_VERSION], server_type)
         self._public_key()
         self.balancer.check()
         self.resources.missing([name])
         for resource_kind in (Kind.SERVER, Kind.VOLUME):
             resource = self.resources.find(resource_kind, name)
-            if resource is not None and is_protected(resource):
+            if resource is None:
+                continue
+            if is_protected(resource):
                 raise InputError(
                     f"the {resource_kind.word} {name} is protected against deletion",
                     "disable its protection in Hetzner's console, if this is intended",
                 )
-            if resource is not None and resource_kind is Kind.SERVER and address and self._private_address(resource):
+            if resource_kind is Kind.SERVER and address and self._private_address(resource):
                 self._verify_address(resource, address)
 
     def delete(self, node: Node) -> None:
@@ -172,7 +174,7 @@ class HetznerProvider:
 
     def _create_server(self, name: str, size: str) -> list[BoundAction]:
         """Create a server without starting it. A web node's public address is created and deleted with its server."""
-        server_type = self.catalogue.available_server_type(self.settings.server_type(size), self.settings.location)
+        server_type = self.catalogue.available_server_type(self.settings, size)
         image = self.catalogue.image(self._environment.terms[DEBIAN_VERSION], server_type)
         client, labels, location = self._cloud.client, self.settings.labels, Location(name=self.settings.location)
         key, firewall = self.shared_resources.key(self._public_key()), self.shared_resources.firewall()

@@ -9,15 +9,13 @@ from trivet.machines.providers.hetzner.removal import ResourceRef, delete_resour
 from trivet.machines.providers.hetzner.resources import Kind
 from trivet.machines.providers.hetzner.settings import BALANCER_HOST
 from trivet.machines.providers.price import Price
-from trivet.machines.providers.progress import ProgressCallback, ignore_progress
+from trivet.machines.providers.progress import ProgressCallback
 from trivet.model.balancer import ADDRESSES
 from trivet.model.environment import Environment
 
 
 class HetznerProvisioner:
-    """Manage all Hetzner resources of an environment."""
-
-    def __init__(self, environment: Environment, on_progress: ProgressCallback = ignore_progress) -> None:
+    def __init__(self, environment: Environment, on_progress: ProgressCallback) -> None:
         self._environment = environment
         self._provider = HetznerProvider(environment, on_progress)
         self._on_progress = on_progress

@@ -17,8 +17,6 @@ DETACH_TIMEOUT_SECONDS = 180
 
 @dataclass(frozen=True, slots=True)
 class ResourceRef:
-    """Identifies a Hetzner resource."""
-
     kind: Kind
     name: str
     id: int
@@ -48,7 +46,6 @@ def plan_removal(resources: Resources) -> tuple[list[ResourceRef], list[str]]:
 
 
 def is_protected(resource: Any) -> bool:
-    """Return whether a resource has deletion protection."""
     return bool((getattr(resource, "protection", None) or {}).get("delete"))
 
 
@@ -84,7 +81,6 @@ def delete_resource(resources: Resources, kind: Kind, name: str) -> None:
 
 
 def wait_until_unassigned(resources: Resources, name: str) -> None:
-    """Wait until the primary IP of a deleted server is unassigned."""
     description = f"unassigning the primary IP {name}"
     resources.cloud.wait_until(
         description, lambda: resources.require(Kind.ADDRESS, name).assignee_id is None, DETACH_TIMEOUT_SECONDS

@@ -40,8 +40,6 @@ PER_NODE_KINDS = (Kind.SERVER, Kind.VOLUME, Kind.ADDRESS)
 
 
 class Resources:
-    """Find, create and modify the resources of an environment."""
-
     def __init__(self, cloud: Cloud, settings: Settings) -> None:
         self.cloud = cloud
         self.settings = settings
@@ -54,7 +52,6 @@ class Resources:
         return resources
 
     def is_own(self, resource: Any) -> bool:
-        """Return whether a resource has this environment's label."""
         return bool((resource.labels or {}).get(ID_LABEL) == self.settings.id)
 
     def find(self, kind: Kind, name: str = "") -> Any:
@@ -94,7 +91,7 @@ class Resources:
 
         return self.cloud.call_with_retries(description, find_or_create)
 
-    def wait_until_idle(self, kind: Kind, name: str = "") -> Any:
+    def _wait_until_idle(self, kind: Kind, name: str) -> Any:
         """Return a server, volume or balancer once it has no running action, such as one left by an earlier run."""
         resource = self.require(kind, name)
         running = self.cloud.call_with_retries(
@@ -122,7 +119,7 @@ class Resources:
         """
         self.cloud.wait_for_actions(
             description,
-            self.cloud.call_with_retries(description, lambda: modify(self.wait_until_idle(kind, name))),
+            self.cloud.call_with_retries(description, lambda: modify(self._wait_until_idle(kind, name))),
             seconds=seconds,
         )
 
@@ -137,12 +134,12 @@ class Resources:
         for kind in (kind for kind in Kind if kind is not Kind.KEY):
             existing = {resource.name: resource for resource in self.list_all(kind)}
             for name in names if kind in PER_NODE_KINDS else [self.settings.environment]:
-                if name in existing and not self.is_own(existing[name]):
+                if name not in existing:
+                    missing.append((kind, name))
+                elif not self.is_own(existing[name]):
                     raise InputError(
                         f"the Hetzner project has a {kind.word} {name} that was not created for this inventory: it "
                         f"lacks the label {ID_LABEL}={self.settings.id}; nothing was changed",
                         "rename it in Hetzner's console, or give the shop another name or a separate project",
                     )
-                if name not in existing:
-                    missing.append((kind, name))
         return missing

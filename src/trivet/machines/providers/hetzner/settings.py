@@ -5,10 +5,10 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from ipaddress import IPv4Network
-from typing import Any
+from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
 from trivet.errors import InputError
@@ -29,6 +29,8 @@ VOLUME_GB_RANGE = range(10, 10241)
 PRIVATE_NETWORKS = tuple(map(IPv4Network, ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16")))
 # Host numbers in the private network. The first address is Hetzner's router.
 BALANCER_HOST, FIRST_NODE_HOST, FIRST_WEB_HOST = 5, 11, 31
+
+T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,23 +54,22 @@ class Settings:
 
     @classmethod
     def of(cls, environment: Environment) -> Settings:
-        """Read and validate the settings of an environment."""
-        variables, where = environment.variables, f"{environment.inventory}: {PREFIX}"
+        def read(key: str, parse: Callable[[object, str], T], default: object = None) -> T:
+            name = f"{PREFIX}{key}"
+            return parse(environment.variables.get(name, default), f"{environment.inventory}: {name}")
+
         return cls(
             environment=environment.name,
-            id=_parse_identifier(variables.get(f"{PREFIX}id"), f"{where}id"),
-            location=_parse_identifier(variables.get(f"{PREFIX}location"), f"{where}location"),
-            server_types=_server_types(variables.get(f"{PREFIX}server_types"), f"{where}server_types"),
-            network=parse_network(variables.get(f"{PREFIX}network", NETWORK), f"{where}network"),
-            volume_gb=parse_volume_gb(variables.get(f"{PREFIX}volume_gb", VOLUME_GB), f"{where}volume_gb"),
-            balancer_type=_parse_identifier(
-                variables.get(f"{PREFIX}balancer_type", BALANCER_TYPE), f"{where}balancer_type"
-            ),
-            endpoint=resolve_endpoint(variables.get(f"{PREFIX}endpoint"), f"{where}endpoint"),
+            id=read("id", _parse_identifier),
+            location=read("location", _parse_identifier),
+            server_types=read("server_types", _server_types),
+            network=read("network", parse_network, NETWORK),
+            volume_gb=read("volume_gb", parse_volume_gb, VOLUME_GB),
+            balancer_type=read("balancer_type", _parse_identifier, BALANCER_TYPE),
+            endpoint=read("endpoint", resolve_endpoint),
         )
 
     def variables(self) -> dict[str, Any]:
-        """Return these settings as inventory variables."""
         values = {
             "id": self.id,
             "location": self.location,
@@ -90,7 +91,6 @@ class Settings:
         return str(self.network[host])
 
     def server_type(self, size: str) -> str:
-        """Return the server type for a size, or raise an InputError."""
         size_named(size)
         if size not in self.server_types:
             known = ", ".join(self.server_types)
@@ -112,7 +112,6 @@ def parse_network(value: object, where: str) -> IPv4Network:
 
 
 def parse_volume_gb(value: object, where: str) -> int:
-    """Validate a volume size in GB."""
     if not isinstance(value, int) or value not in VOLUME_GB_RANGE:
         raise InputError(
             f"{where} is {value!r}; it must be an integer from {VOLUME_GB_RANGE[0]} to {VOLUME_GB_RANGE[-1]}"

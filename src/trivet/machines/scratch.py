@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Start a scratch database, and run commands in its container."""
+"""Scratch databases: MariaDB servers in ephemeral, unprivileged containers on this machine.
+
+They are used to inspect, verify and sanitize data, and leave no data behind.
+"""
 
 from __future__ import annotations
 
 import shlex
 import subprocess
 import tempfile
-import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
@@ -17,6 +19,7 @@ from trivet.containers.image import Recipe
 from trivet.containers.shell import spawn
 from trivet.errors import GridError
 from trivet.model.package_sources import PackageSource
+from trivet.node.common.wait import attempts
 from trivet.node.specs import debian
 from trivet.node.specs.database import DATA_DIRECTORY, SOCKET
 
@@ -77,15 +80,11 @@ class ScratchDatabase:
 
     @contextmanager
     def stream(
-        self,
-        argv: Sequence[str],
-        *,
-        stdin: int | IO[bytes] = subprocess.DEVNULL,
-        stdout: int | IO[bytes] = subprocess.PIPE,
+        self, argv: Sequence[str], *, stdin: int | IO[bytes] = subprocess.DEVNULL
     ) -> Iterator[subprocess.Popen[bytes]]:
         """Start a command as root in the container. When the context ends, close its stdin and wait for it."""
         with tempfile.TemporaryFile() as stderr:
-            with spawn(self._command(argv), stdin=stdin, stdout=stdout, stderr=stderr) as process:
+            with spawn(self._command(argv), stdin=stdin, stderr=stderr) as process:
                 try:
                     yield process
                     if process.stdin is not None:
@@ -105,23 +104,24 @@ class ScratchDatabase:
         argv = ["mariadb", "--batch", "--skip-column-names", "--default-character-set=utf8mb4"]
         return self.run([*argv, *([database] if database else [])], stdin=statement, timeout=timeout)
 
-    def start(self, timeout: float = START_SECONDS) -> None:
+    def start(self) -> None:
         """Start the server on the current contents of its data directory, and wait until it responds."""
-        self.run(["chown", "-R", "mysql:mysql", self.data_directory], timeout=timeout)
+        self.run(["chown", "-R", "mysql:mysql", self.data_directory], timeout=START_SECONDS)
         self.run(["install", "-d", "-o", "mysql", "-g", "mysql", str(Path(LOG).parent), str(SOCKET.default.parent)])
         daemon = shlex.join(["mariadbd", *self._options()])
         pid = self.run(["sh", "-c", f"setsid {daemon} </dev/null >{LOG} 2>&1 & echo $!"]).strip()
-        deadline = time.monotonic() + timeout
-        while not self._succeeds("mariadb-admin", "ping"):
-            if time.monotonic() > deadline or not self._succeeds("kill", "-0", pid):
-                log_tail = self.run(["tail", "-n", str(ERROR_LINES), LOG])
-                raise GridError("the scratch database did not start: " + " / ".join(log_tail.strip().splitlines()))
-            time.sleep(POLL_SECONDS)
+        for _ in attempts(START_SECONDS, POLL_SECONDS):
+            if self._succeeds("mariadb-admin", "ping"):
+                return
+            if not self._succeeds("kill", "-0", pid):
+                break
+        log_tail = self.run(["tail", "-n", str(ERROR_LINES), LOG])
+        raise GridError("the scratch database did not start: " + " / ".join(log_tail.strip().splitlines()))
 
-    def stop(self, timeout: float = START_SECONDS) -> None:
+    def stop(self) -> None:
         """Stop the server if it is running, so that its data directory can be replaced."""
         script = "pkill -x mariadbd; while pgrep -x mariadbd >/dev/null; do sleep 0.1; done"
-        self.run(["sh", "-c", script], timeout=timeout)
+        self.run(["sh", "-c", script], timeout=START_SECONDS)
 
     def _options(self) -> list[str]:
         return [
@@ -162,12 +162,7 @@ def _raise_on_failure(code: int, argv: Sequence[str], output: bytes) -> None:
 
 
 def scratch_image(release: str, source: PackageSource | None = None) -> Recipe:
-    """Return the image recipe for a scratch database.
-
-    Args:
-        release: The Debian release name.
-        source: The repository for MariaDB, if not Debian's.
-    """
+    """Return the image recipe for a Debian release. ``source`` is the repository for MariaDB, if not Debian's."""
     commands, sources = (": > $1/etc/machine-id",), (source,) if source else ()
     return Recipe(f"scratch-{release}", tuple(sorted(PACKAGES)), commands, release=release, package_sources=sources)
 
@@ -180,7 +175,6 @@ def scratch_database(
     progress: ephemeral.Progress,
     *,
     memory_mib: int = 1024,
-    network: bool = False,
     label: str = "scratch",
     image: Recipe = IMAGE,
 ) -> Iterator[ScratchDatabase]:
@@ -188,13 +182,12 @@ def scratch_database(
 
     Args:
         memory_mib: The container's memory limit. Half of it is the buffer pool.
-        network: Give the container the same network access as this machine.
         label: Identifies the container's purpose in Incus.
         image: Must include everything in :data:`IMAGE`.
     """
     memory_mib = max(memory_mib, MIN_MEMORY_MIB)
     with ephemeral.container(
-        SERVERS, image, label=label, folders={}, with_network=network, memory_mib=memory_mib, progress=progress
+        SERVERS, image, label=label, folders={}, with_network=False, memory_mib=memory_mib, progress=progress
     ) as name:
         server = ScratchDatabase(name, ephemeral.share_folder(name, EXCHANGE), memory_mib)
         server.start()
