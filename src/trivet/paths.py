@@ -29,7 +29,6 @@ def inventories_directory() -> Path:
 
 
 def shop_directory() -> Path:
-    """Return the project directory of the demo shop."""
     return collection_root() / "demo" / "store"
 
 
@@ -39,17 +38,14 @@ def machine_inventories_directory() -> Path:
 
 
 def cache_directory() -> Path:
-    """Return ``$XDG_CACHE_HOME/trivet``, by default ~/.cache/trivet."""
     return _xdg_directory("XDG_CACHE_HOME", ".cache")
 
 
 def state_directory() -> Path:
-    """Return ``$XDG_STATE_HOME/trivet``, by default ~/.local/state/trivet."""
     return _xdg_directory("XDG_STATE_HOME", ".local/state")
 
 
 def configuration_directory() -> Path:
-    """Return ``$XDG_CONFIG_HOME/trivet``, by default ~/.config/trivet."""
     return _xdg_directory("XDG_CONFIG_HOME", ".config")
 
 
@@ -76,7 +72,6 @@ def ensure_directory(directory: Path, mode: int = 0o777) -> Path:
 
 
 def labs_directory() -> Path:
-    """Return the directory of the labs' state: ``$TRIVET_LABS`` or /var/lib/trivet/labs."""
     return Path(os.environ.get("TRIVET_LABS") or "/var/lib/trivet/labs").absolute()
 
 

@@ -82,7 +82,6 @@ def save_results(kind: ResultKind, measurements: Mapping[str, Any]) -> Path | No
 
 
 def machine_info() -> dict[str, Any]:
-    """Return this machine's cores, memory, kernel and OS release."""
     return {
         "cores": os.cpu_count(),
         "memory_mib": os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") // 2**20,

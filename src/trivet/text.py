@@ -58,14 +58,10 @@ def read_lines(stream: IO[bytes]) -> Iterator[str]:
         ended = not chunk
         *complete_lines, rest = (rest + decoder.decode(chunk, final=ended)).split("\n")
         for line in complete_lines:
-            yield from _split_long_line(line)
+            for start in range(0, max(len(line), 1), MAX_LINE_LENGTH):
+                yield line[start : start + MAX_LINE_LENGTH]
         while len(rest) > MAX_LINE_LENGTH:
             yield rest[:MAX_LINE_LENGTH]
             rest = rest[MAX_LINE_LENGTH:]
     if rest:
         yield rest
-
-
-def _split_long_line(line: str) -> Iterator[str]:
-    for start in range(0, max(len(line), 1), MAX_LINE_LENGTH):
-        yield line[start : start + MAX_LINE_LENGTH]

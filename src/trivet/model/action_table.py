@@ -290,14 +290,7 @@ ACTIONS: Mapping[str, Action] = {
     ),
     RECOVER: _cluster_action(
         OPERATOR,
-        Form(
-            "recover",
-            "Recover",
-            "Run the agents' repairs now.",
-            Trait.CLUSTER,
-            page="changes",
-            planned=True,
-        ),
+        Form("recover", "Recover", "Run the agents' repairs now.", Trait.CLUSTER, page="changes", planned=True),
         added=(),
     ),
 }

@@ -201,17 +201,18 @@ class Environment:
             sorted((_parse_node(name, host_variables[name], where) for name in names), key=lambda n: n.node_id)
         )
         web_nodes = _web_nodes(listing, host_variables, where)
+        machines = nodes + web_nodes
         _check_node_ids(nodes, where)
-        _check_machines(nodes + web_nodes, where)
-        _check_grid(listing, host_variables, nodes + web_nodes, where)
+        _check_machines(machines, where)
+        _check_grid(listing, host_variables, machines, where)
         variables = host_variables[nodes[0].name]
         projects_of(variables.get(PROJECTS), where)
-        balancer = _balancer(variables, nodes + web_nodes, where)
-        gateways = () if balancer else _gateways(variables, nodes, nodes + web_nodes, where)
+        balancer = _balancer(variables, machines, where)
+        gateways = () if balancer else _gateways(variables, nodes, machines, where)
         size = str(_required_variable(variables, "trivet_size", where))
         size_named(size)
-        terms = _service_settings(nodes + web_nodes, where)
-        _check_sources(nodes + web_nodes, inventory)
+        terms = _service_settings(machines, where)
+        _check_sources(machines, inventory)
         return cls(
             name=str(_required_variable(variables, "trivet_environment", where)),
             inventory=inventory,
@@ -223,7 +224,7 @@ class Environment:
             web_nodes=web_nodes,
             terms=terms,
             application=Application.from_variables(variables, where),
-            grid=_grid(listing, host_variables),
+            grid=next((_unnumbered(name, host_variables) for name in _hosts_of(listing, GRID_GROUP)), None),
             balancer=balancer,
             edges=_edges(listing, host_variables, where),
         )
@@ -381,23 +382,18 @@ def _grid_address(name: str, variables: Mapping[str, Any], machines: int, where:
     return _parse_address(raw, f"trivet_address of {name}", where) if machines > 1 else str(raw)
 
 
-def _grid(listing: Mapping[str, Any], host_variables: Mapping[str, Any]) -> Node | None:
-    """Return the first grid machine, which receives Git pushes, or None if there is no grid."""
-    for name in _hosts_of(listing, GRID_GROUP):
-        variables = host_variables.get(name, {})
-        return Node(name, 0, str(variables.get("ansible_host", name)), variables)
-    return None
+def _unnumbered(name: str, host_variables: Mapping[str, Any]) -> Node:
+    """Return a machine that has no node id, such as a grid machine or an edge."""
+    variables = host_variables.get(name, {})
+    return Node(name, 0, str(variables.get("ansible_host", name)), variables)
 
 
 def _edges(listing: Mapping[str, Any], host_variables: Mapping[str, Any], where: str) -> tuple[Node, ...]:
     """Return the edge cache machines. An edge cannot share a machine, because its HAProxy would replace a node's."""
 
-    def machine(name: str) -> Node:
-        variables = host_variables.get(name, {})
-        return Node(name, 0, str(variables.get("ansible_host", name)), variables)
-
-    others = [machine(name) for group in (SERVICE_GROUP, WEB_GROUP, GRID_GROUP) for name in _hosts_of(listing, group)]
-    edges = tuple(map(machine, sorted(set(_hosts_of(listing, EDGE_GROUP)))))
+    groups = (SERVICE_GROUP, WEB_GROUP, GRID_GROUP)
+    others = [_unnumbered(name, host_variables) for group in groups for name in _hosts_of(listing, group)]
+    edges = tuple(_unnumbered(name, host_variables) for name in sorted(set(_hosts_of(listing, EDGE_GROUP))))
     for edge in edges:
         endpoint = (edge.address, edge.variables.get("ansible_port"))
         if same := [other.name for other in others if (other.address, other.variables.get("ansible_port")) == endpoint]:

@@ -17,6 +17,7 @@ from trivet.model.signing_key import SigningKey, read_keys
 from trivet.node.specs import debian
 from trivet.node.specs.database import SERIES
 from trivet.node.specs.host import DEBIAN_RELEASE, KEY_EXPIRY_COMMENT, KEY_WARNING_DAYS, SOURCES_DIRECTORY
+from trivet.node.specs.service_spec import SpecValue
 from trivet.paths import cache_directory, ensure_directory
 
 PHP_SOURCE, DATABASE_SOURCE = "php_source", "database_source"
@@ -55,8 +56,6 @@ PRESETS = {
 
 @dataclass(frozen=True)
 class AptPaths:
-    """The paths of the apt configuration files for one package source."""
-
     sources: str
     key: str
     preferences: str
@@ -220,7 +219,6 @@ def _expiry(keys: list[SigningKey]) -> datetime | None:
 
 
 def php_source(variables: Mapping[str, Any], inventory: Path) -> PackageSource | None:
-    """Parse ``php_source`` from an inventory's variables. Return None if it is not set."""
     return _parse_source(PHP_SOURCE, variables, inventory, "")
 
 
@@ -231,11 +229,7 @@ def database_source(variables: Mapping[str, Any], inventory: Path) -> PackageSou
             f"{inventory}: {DATABASE_SOURCE} is set, but {SERIES.name} is not",
             f'add the series to install, such as: {SERIES.name}: "{SERIES.default}"',
         )
-    try:
-        series = SERIES.read(variables.get(SERIES.name, SERIES.default))
-    except ValueError as error:
-        raise InputError(f"{inventory}: {error}") from error
-    return _parse_source(DATABASE_SOURCE, variables, inventory, series)
+    return _parse_source(DATABASE_SOURCE, variables, inventory, _read(SERIES, variables, inventory))
 
 
 def configured_sources(variables: Mapping[str, Any], inventory: Path) -> tuple[PackageSource, ...]:
@@ -314,8 +308,12 @@ def with_key_files(variables: Mapping[str, Any], files: Mapping[str, Path]) -> d
 
 
 def _release(variables: Mapping[str, Any], inventory: Path) -> debian.Release:
+    return debian.RELEASES[_read(DEBIAN_RELEASE, variables, inventory)]
+
+
+def _read(setting: SpecValue[str], variables: Mapping[str, Any], inventory: Path) -> str:
     try:
-        return debian.RELEASES[DEBIAN_RELEASE.read(variables.get(DEBIAN_RELEASE.name, DEBIAN_RELEASE.default))]
+        return setting.read(variables.get(setting.name, setting.default))
     except ValueError as error:
         raise InputError(f"{inventory}: {error}") from error
 

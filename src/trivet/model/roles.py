@@ -44,7 +44,6 @@ def encode_user(user: str) -> str:
 
 
 def decode_user(text: str) -> str:
-    """Decode the result of :func:`encode_user`."""
     return Administrator(text.removeprefix(_ADMINISTRATOR_PREFIX)) if text.startswith(_ADMINISTRATOR_PREFIX) else text
 
 
@@ -55,7 +54,6 @@ def role_of(roles: Roles, user: str, branch: str) -> str:
 
 
 def includes_role(role: str, needed: str) -> bool:
-    """Return whether ``role`` includes the rights of ``needed``."""
     return ROLES.index(role) >= ROLES.index(needed)
 
 

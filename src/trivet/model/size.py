@@ -55,7 +55,6 @@ def session_memory_mib(memory_mib: int) -> int:
 
 
 def size_named(name: str) -> Size:
-    """Return a size by name, or raise an InputError."""
     if name not in SIZES:
         raise InputError(f"unknown size {name!r}; sizes are {', '.join(SIZES)}", "trivet upscale --help")
     return SIZES[name]
