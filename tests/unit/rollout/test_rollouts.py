@@ -125,7 +125,7 @@ def test_a_failure_before_the_node_is_touched_undoes_its_drain(step: Step) -> No
     with pytest.raises(ChangeHalted) as raised:
         rotations(world).apply(RESIZE)
     assert "node-3: no answer (the drain was undone, nothing was changed" in raised.value.message
-    assert raised.value.next_command == "trivet status test"
+    assert raised.value.next_command == "trivet status test; then trivet rollout resume test, or rollback"
     assert world.machines["node-3"].serves
     assert [line["kind"] for line in journal(world)][-4:] == ["begin", "failed", "drain undone", "halted"]
     assert (world.recorded, world.lease) == ("6", None)
