@@ -13,17 +13,6 @@ from trivet.node.health.findings import State
 
 Line = Mapping[str, Any]
 
-# Display names of the journal entries that are shown as events.
-EVENTS: Mapping[str, str] = {
-    "failed": "failed",
-    "halted": "halted",
-    "resumed": "resumed",
-    "replanned": "replanned",
-    "stop requested": "stop requested",
-    "aborted": "aborted",
-    "rolled back": "rolled back",
-    "note": "note",
-}
 # Larger than any valid time or size in a journal. Comparing with it also rejects NaN.
 _MAX_NUMBER = 1e15
 # Entry kinds that are shown as steps, health reports or the header, not as events.
@@ -85,8 +74,6 @@ class PlannedNode:
 
 @dataclass(frozen=True, slots=True)
 class PlannedStep:
-    """A step in the plan, with its description and expected duration."""
-
     step: str
     what: str
     expected_seconds: float | None
@@ -94,8 +81,6 @@ class PlannedStep:
 
 @dataclass(frozen=True, slots=True)
 class RecordedFinding:
-    """A health finding as recorded in the journal."""
-
     service: str
     node: str | None
     state: str
@@ -123,7 +108,6 @@ class Snapshot:
 
     @property
     def healthy(self) -> bool:
-        """Whether the recorded state is healthy; False if there is none."""
         return self.state == State.HEALTHY
 
 
@@ -156,7 +140,6 @@ class Change:
 
     @property
     def runs(self) -> int:
-        """The number of runs: the first plus one for each resume."""
         return 1 + sum(event.kind == "resumed" for event in self.events)
 
     @property
@@ -186,14 +169,13 @@ class Change:
         return self.attempts[0].began, max(item.ended or item.began for item in self.attempts)
 
     def of(self, node: str, step: str | None = None) -> tuple[Attempt, ...]:
-        """Return a node's attempts, optionally only those for one step."""
         return tuple(item for item in self.attempts if item.node == node and step in (None, item.step))
 
 
 def read_change(lines: Sequence[Line]) -> Change:
     """Parse journal entries. Never raises: unknown kinds become events, and missing values stay empty."""
     timed = list(_with_timestamps(lines))
-    plan = _latest_plan(lines)
+    plan: Line = next((line["plan"] for line in reversed(lines) if isinstance(line.get("plan"), Mapping)), {})
     change = _mapping(plan.get("change"))
     first, last = (timed[0][0], timed[-1][0]) if timed else (None, None)
     return Change(
@@ -233,11 +215,6 @@ def _with_timestamps(lines: Sequence[Line]) -> Iterator[tuple[float, Line]]:
         yield timestamp, line
 
 
-def _latest_plan(lines: Sequence[Line]) -> Line:
-    plans = [line["plan"] for line in lines if isinstance(line.get("plan"), Mapping)]
-    return plans[-1] if plans else {}
-
-
 def _attempts(timed: Sequence[tuple[float, Line]]) -> tuple[Attempt, ...]:
     attempts: list[Attempt] = []
     open_steps: dict[tuple[str, str], int] = {}
@@ -248,19 +225,15 @@ def _attempts(timed: Sequence[tuple[float, Line]]) -> tuple[Attempt, ...]:
                     open_steps[key] = len(attempts)
                     attempts.append(Attempt(*key, began=at, ended=None, seconds=None, ending=Ending.CUT_OFF))
                 case "end" | "failed" if key[1]:
-                    position = open_steps.pop(key, None)
-                    # The start entry is missing if the head of the journal was lost.
-                    started = None if position is None else attempts[position].began
-                    attempt = _finished_attempt(key, at, line, started)
-                    if position is None:
-                        attempts.append(attempt)
+                    if (position := open_steps.pop(key, None)) is None:
+                        # The start entry is missing if the head of the journal was lost.
+                        attempts.append(_finished_attempt(key, at, line, None))
                     else:
-                        attempts[position] = attempt
+                        attempts[position] = _finished_attempt(key, at, line, attempts[position].began)
     return tuple(attempts)
 
 
 def _node_steps(line: Line) -> list[tuple[str, str]]:
-    """Return (node, step) for each node that an entry refers to."""
     names = [_text(name) for name in _list(line.get("nodes"))] or [_text(line.get("node"))]
     return [(name, _text(line.get("step"))) for name in names]
 
@@ -283,9 +256,8 @@ def _finished_attempt(key: tuple[str, str], at: float, line: Line, started: floa
 def _events(timed: Sequence[tuple[float, Line]]) -> Iterator[Event]:
     for at, line in timed:
         kind = _text(line.get("kind"))
-        if kind in _NON_EVENT_KINDS:
-            continue
-        yield Event(at, EVENTS.get(kind, kind or "unknown entry"), _optional_text(line.get("node")), _event_text(line))
+        if kind not in _NON_EVENT_KINDS:
+            yield Event(at, kind or "unknown entry", _optional_text(line.get("node")), _event_text(line))
 
 
 def _event_text(line: Line) -> str:

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
@@ -12,6 +13,7 @@ from trivet.changes.report.measured import Measurement, Point, timeline_points
 from trivet.changes.report.scales import (
     LinearScale,
     LogScale,
+    Stretch,
     Tick,
     TimeScale,
     linear_scale,
@@ -138,14 +140,6 @@ class Mark:
 
 
 @dataclass(frozen=True, slots=True)
-class Readout:
-    """The tooltip text for one x position."""
-
-    x: float
-    text: str
-
-
-@dataclass(frozen=True, slots=True)
 class Blank:
     """An interval without data: a collapsed pause, or a time when the probe was not running."""
 
@@ -174,7 +168,8 @@ class Curves:
     marks: tuple[Mark, ...]
     no_failure: bool
     none_x: float
-    readouts: tuple[Readout, ...]
+    readouts: tuple[tuple[float, str], ...]
+    """The x position and tooltip text of each point."""
     seconds_per_point: int
 
 
@@ -195,7 +190,6 @@ class Chart:
 
 
 def draw(change: Change, measured: Measurement | None) -> Chart:
-    """Lay out the chart of a change, including the probe's curves if a probe ran."""
     scale = time_scale(_active_spans(change, measured), LEFT, RIGHT)
     flags, lanes_top = _event_markers(change, scale)
     shades = _shades(change.step_names)
@@ -205,14 +199,14 @@ def draw(change: Change, measured: Measurement | None) -> Chart:
     )
     bottom = lanes_top + len(lanes) * LANE_HEIGHT
     curves = _curves(measured, scale, bottom + 12) if measured else None
-    axis = curves.failures_bottom + 4 if curves else bottom + 4
+    axis = (curves.failures_bottom if curves else bottom) + 4
     return Chart(
         height=axis + 24,
         lanes_top=lanes_top,
         lanes=lanes,
         flags=flags,
         curves=curves,
-        folds=tuple(_fold(fold.left, fold.right, fold.until - fold.since) for fold in scale.folds),
+        folds=tuple(map(_fold, scale.folds)),
         ticks=scale.ticks(),
         axis=axis,
         steps=tuple((step, *shades[step]) for step in change.step_names),
@@ -233,32 +227,31 @@ def _active_spans(change: Change, measured: Measurement | None) -> Iterable[tupl
 
 def _shades(steps: Sequence[str]) -> dict[str, tuple[str, int]]:
     """Return the color group and shade of each step; adjacent steps in a group get different shades."""
-    counts: dict[str, int] = {}
+    counts: Counter[str] = Counter()
     shades = {}
     for step in steps:
         family = FAMILIES.get(step, "other")
-        counts[family] = counts.get(family, 0) + 1
-        shades[step] = (family, (counts[family] - 1) % 4 + 1)
+        shades[step] = (family, counts[family] % 4 + 1)
+        counts[family] += 1
     return shades
 
 
 def _lane(change: Change, name: str, y: float, scale: TimeScale, shades: Mapping[str, tuple[str, int]]) -> Lane:
     attempts = change.of(name)
     top = y + (LANE_HEIGHT - BLOCK_HEIGHT) / 2
-    following: list[Attempt | None] = [*attempts[1:], None]
+    limits = [*(scale.x(item.began) for item in attempts[1:]), RIGHT]
     blocks = tuple(
-        _block(item, None if after is None else scale.x(after.began), top, scale, shades[item.step])
-        for item, after in zip(attempts, following, strict=False)
+        _block(item, next_x, top, scale, shades[item.step]) for item, next_x in zip(attempts, limits, strict=False)
     )
-    return Lane(name, truncate(name, LEFT - 12), y, blocks)
+    return Lane(name, _truncate(name, LEFT - 12), y, blocks)
 
 
-def _block(attempt: Attempt, next_x: float | None, y: float, scale: TimeScale, shade: tuple[str, int]) -> Block:
+def _block(attempt: Attempt, next_x: float, y: float, scale: TimeScale, shade: tuple[str, int]) -> Block:
     left = scale.x(attempt.began)
     step = labels.label(attempt.step)
     if attempt.ended is None:
         # The end time is unknown, so draw a short bar that does not overlap the next one.
-        width = min(_INTERRUPTED_WIDTH, (RIGHT if next_x is None else next_x) - left)
+        width = min(_INTERRUPTED_WIDTH, next_x - left)
         title = f"{attempt.node}: {step}, started {clock(attempt.began)} UTC, interrupted: the journal records no end"
     else:
         width = scale.x(attempt.ended) - left
@@ -326,7 +319,7 @@ def _curves(measured: Measurement, scale: TimeScale, top: float) -> Curves:
         marks=marks,
         no_failure=not marks and not measured.report.total.failures and bool(measured.report.total.requests),
         none_x=(scale.x(measured.began) + scale.x(measured.ended)) / 2,
-        readouts=tuple(Readout(round(scale.x(_middle(point)), 1), _point_text(point)) for point in samples),
+        readouts=tuple((round(scale.x(_middle(point)), 1), _point_text(point)) for point in samples),
         seconds_per_point=per_point,
     )
 
@@ -391,10 +384,7 @@ def _marks(measured: Measurement, samples: Sequence[Point], scale: TimeScale) ->
     """Mark the failed requests in the timeline, and the lost orders that were detected afterwards."""
     marks = [_mark(scale, point.at, point.at + point.seconds, point.failures) for point in samples if point.failures]
     failed_seconds = {second.second for second in measured.report.timeline if second.failures}
-    late: dict[int, int] = {}
-    for failure in measured.report.failures:
-        if int(failure.at) not in failed_seconds:
-            late[int(failure.at)] = late.get(int(failure.at), 0) + 1
+    late = Counter(int(item.at) for item in measured.report.failures if int(item.at) not in failed_seconds)
     marks += [_mark(scale, measured.began + at, measured.began + at + 1, failed) for at, failed in late.items()]
     return tuple(sorted(marks, key=lambda mark: mark.x))
 
@@ -424,11 +414,11 @@ def _point_text(point: Point) -> str:
     return f"{clock(point.at)} UTC{answered}{lost} · p50 {latency(point.p50_ms)} · p99 {latency(point.p99_ms)}"
 
 
-def _fold(left: float, right: float, seconds: float) -> Blank:
-    return Blank(left, right - left, f"{duration(seconds)} without journal entries or probe data", duration(seconds))
+def _fold(pause: Stretch) -> Blank:
+    length = duration(pause.until - pause.since)
+    return Blank(pause.left, pause.right - pause.left, f"{length} without journal entries or probe data", length)
 
 
-def truncate(text: str, width: float) -> str:
-    """Truncate a text with an ellipsis to fit into `width`."""
+def _truncate(text: str, width: float) -> str:
     max_length = max(1, int(width / _CHARACTER_WIDTH))
     return text if len(text) <= max_length else text[: max_length - 1] + "…"

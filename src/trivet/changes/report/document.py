@@ -32,17 +32,14 @@ FORMAT = 1
 
 
 def build_document(change: Change, measured: Measurement | None) -> dict[str, Any]:
-    """Return the report as JSON-serializable data."""
     return {
         "format": FORMAT,
         "trivet": trivet_version(),
         "answer": asdict(headline(change, measured)),
         "ok": _is_ok(change, measured),
         "change": {**asdict(change), "finished_nodes": list(change.finished_nodes)},
-        "probe": None if measured is None else measured.report.to_json(),
-        "measured": None
-        if measured is None
-        else {"began": measured.began, "ended": measured.ended, "share": measured.share},
+        "probe": measured.report.to_json() if measured else None,
+        "measured": {"began": measured.began, "ended": measured.ended, "share": measured.share} if measured else None,
     }
 
 

@@ -41,7 +41,6 @@ class Headline:
 
 
 def count(number: float) -> str:
-    """Format a whole number with thousands separators."""
     return f"{number:,.0f}"
 
 
@@ -81,12 +80,10 @@ def latency(milliseconds: float | None) -> str:
 
 
 def clock(at: float | None) -> str:
-    """Format epoch seconds as a UTC time of day."""
     return UNKNOWN if at is None else f"{datetime.fromtimestamp(at, UTC):%H:%M:%S}"
 
 
 def date_and_time(at: float | None) -> str:
-    """Format epoch seconds as a UTC date and time."""
     return UNKNOWN if at is None else f"{datetime.fromtimestamp(at, UTC):%Y-%m-%d %H:%M:%S} UTC"
 
 
@@ -97,25 +94,25 @@ def nodes(number: int, kind: str = "") -> str:
 
 def headline(change: Change, measured: Measurement | None) -> Headline:
     """Summarize the result of a change in one line."""
-    unhealthy_state = _unhealthy_state(change)
-    if change.outcome is Outcome.DONE:
-        text, tone = _done_headline(change, measured)
-        if unhealthy_state:
-            text, tone = (
-                f"{text[:-1]}, but {change.environment or 'the environment'} was {unhealthy_state} afterwards.",
-                BAD,
-            )
-        return Headline(text, tone)
-    text = f"{_unfinished_text(change)} {capital(_availability(measured))}."
-    return Headline(text, BAD if change.outcome is Outcome.HALTED else _worse(WARNING, _tone(measured)))
+    if change.outcome is not Outcome.DONE:
+        is_bad = change.outcome is Outcome.HALTED or _tone(measured) == BAD
+        return Headline(f"{_unfinished_text(change)} {capital(_availability(measured))}.", BAD if is_bad else WARNING)
+    text = _done_text(change, measured)
+    if change.after and not change.after.healthy:
+        state = change.after.state or "in an unknown state"
+        return Headline(f"{text}, but {change.environment or 'the environment'} was {state} afterwards.", BAD)
+    return Headline(f"{text}.", _tone(measured))
 
 
-def describe_change(change: Change, number: int) -> str:
-    """Describe what happened to ``number`` nodes: "three nodes went from size 6 to 12"."""
+def _describe_change(change: Change) -> str:
+    """Describe what happened: "three nodes went from size 6 to 12"."""
+    number = len(change.node_names)
     if change.kind not in _VERB_PHRASES:
         return f"{nodes(number)} went through {change.summary or change.kind or 'a change'}"
     verb = _VERB_PHRASES[change.kind][number != 1]
-    return f"{nodes(number, _node_kind(change))} {verb}{_sizes(change)}{_web_node_counts(change)}"
+    before, after = change.web_nodes_before, change.web_nodes_after
+    counts = "" if before is None or after is None else f" ({before} before, {after} after)"
+    return f"{nodes(number, _node_kind(change))} {verb}{_sizes(change)}{counts}"
 
 
 def describe_orders(result: Orders) -> tuple[str, str]:
@@ -130,7 +127,6 @@ def describe_orders(result: Orders) -> tuple[str, str]:
 
 
 def coverage_warning(measured: Measurement) -> str | None:
-    """Return a warning if the probe covered only part of the change, otherwise None."""
     if measured.whole or measured.share is None:
         return None
     if not measured.share:
@@ -141,12 +137,12 @@ def coverage_warning(measured: Measurement) -> str | None:
     )
 
 
-def _done_headline(change: Change, measured: Measurement | None) -> tuple[str, str]:
+def _done_text(change: Change, measured: Measurement | None) -> str:
     runs = f" and {_in_words(change.runs)} runs" if change.runs > 1 else ""
-    happened = f"{describe_change(change, len(change.node_names))} in {duration(change.seconds)}{runs}"
+    happened = f"{_describe_change(change)} in {duration(change.seconds)}{runs}"
     if measured is None:
-        return f"{capital(happened)}; availability was not measured.", WARNING
-    return f"{capital(_availability(measured))}{'' if measured.whole else ','} while {happened}.", _tone(measured)
+        return f"{capital(happened)}; availability was not measured"
+    return f"{capital(_availability(measured))}{'' if measured.whole else ','} while {happened}"
 
 
 def _unfinished_text(change: Change) -> str:
@@ -191,7 +187,7 @@ def _availability(measured: Measurement | None) -> str:
     if measured is None:
         return "availability was not measured"
     during, order_result = measured.during, measured.report.orders
-    if not measured.share and measured.share is not None:
+    if measured.share == 0:
         return "availability was not measured (the probe ran at another time)"
     parts = [f"{count(during.failures)} of {count(during.requests)} requests failed"]
     if not during.requests:
@@ -217,26 +213,11 @@ def _tone(measured: Measurement | None) -> str:
     return GOOD if report.ok and measured.whole and measured.during.requests else WARNING
 
 
-def _worse(one: str, other: str) -> str:
-    return max(one, other, key=(GOOD, WARNING, BAD).index)
-
-
-def _unhealthy_state(change: Change) -> str | None:
-    after = change.after
-    return None if after is None or after.healthy else after.state or "in an unknown state"
-
-
 def _sizes(change: Change) -> str:
     before, after = change.size_before, change.size_after
     if after is None or (change.kind != "resize" and before == after):
         return ""
     return f" from size {before} to {after}" if before is not None else f" to size {after}"
-
-
-def _web_node_counts(change: Change) -> str:
-    if change.web_nodes_before is None or change.web_nodes_after is None:
-        return ""
-    return f" ({change.web_nodes_before} before, {change.web_nodes_after} after)"
 
 
 def _node_kind(change: Change) -> str:

@@ -60,7 +60,6 @@ class Measurement:
 
     @property
     def failed_outside(self) -> int:
-        """The number of failed requests before or after the change."""
         return self.report.total.failures - self.during.failures
 
     @property
@@ -73,9 +72,8 @@ def measure(report: ProbeReport, window: tuple[float, float] | None) -> Measurem
     """Align a probe report with ``window``, the start and end of the change's steps in epoch seconds."""
     started = datetime.fromisoformat(report.started)
     start_time = (started if started.tzinfo else started.replace(tzinfo=UTC)).timestamp()
-    return Measurement(
-        report, start_time, start_time + report.seconds, _share(start_time, start_time + report.seconds, window)
-    )
+    end_time = start_time + report.seconds
+    return Measurement(report, start_time, end_time, _share(start_time, end_time, window))
 
 
 def _share(start_time: float, ended: float, window: tuple[float, float] | None) -> float | None:
@@ -85,7 +83,7 @@ def _share(start_time: float, ended: float, window: tuple[float, float] | None) 
     missed = max(0.0, start_time - since) + max(0.0, until - ended)
     if missed <= _CLOCK_TOLERANCE_SECONDS:
         return 1.0
-    return max(0.0, 1 - missed / (until - since)) if until - since > missed else 0.0
+    return 1 - missed / (until - since) if until - since > missed else 0.0
 
 
 def count_successes(stats: RequestStats) -> int:

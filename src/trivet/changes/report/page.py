@@ -5,7 +5,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 from functools import cache
-from typing import Any
 
 from jinja2 import Environment, PackageLoader, StrictUndefined
 
@@ -18,7 +17,32 @@ from trivet.version import trivet_version
 
 def render(change: Change, measured: Measurement | None) -> str:
     """Return the HTML page. All text from the journal or the probe is escaped."""
-    return _templates().get_template("page.html.j2").render(_template_values(change, measured))
+    names, rows = tables.differences(change)
+    drawing = chart.draw(change, measured)
+    return (
+        _templates()
+        .get_template("page.html.j2")
+        .render(
+            change=change,
+            measured=measured,
+            probe=measured.report if measured else None,
+            answer=formatting.headline(change, measured),
+            coverage=formatting.coverage_warning(measured) if measured else None,
+            tiles=tables.tiles(change, measured),
+            chart=drawing,
+            readouts=drawing.curves.readouts if drawing.curves else (),
+            layout=chart,
+            step_rows=tables.step_rows(change) if change.attempts else (),
+            health_tables={"Before": tables.health_table(change.before), "After": tables.health_table(change.after)},
+            difference_names=names,
+            difference_rows=rows,
+            kinds=tables.statistics_rows(dict(sorted(measured.report.kinds.items()))) if measured else (),
+            phases=tables.statistics_rows(measured.report.phases) if measured else (),
+            total=tables.statistics_rows({"all": measured.report.total}) if measured else (),
+            limitations=tables.limitations(change, measured),
+            version=trivet_version(),
+        )
+    )
 
 
 def render_chart(change: Change, now: float | None = None) -> str:
@@ -42,7 +66,6 @@ def render_chart(change: Change, now: float | None = None) -> str:
 
 
 def styles() -> str:
-    """Return the report's style sheet."""
     return _templates().get_template("style.css").render()
 
 
@@ -62,28 +85,3 @@ def _templates() -> Environment:
     )  # fmt: skip
     environment.filters.update({function.__name__: function for function in functions})
     return environment
-
-
-def _template_values(change: Change, measured: Measurement | None) -> dict[str, Any]:
-    names, rows = tables.differences(change)
-    drawing = chart.draw(change, measured)
-    return {
-        "change": change,
-        "measured": measured,
-        "probe": measured.report if measured else None,
-        "answer": formatting.headline(change, measured),
-        "coverage": formatting.coverage_warning(measured) if measured else None,
-        "tiles": tables.tiles(change, measured),
-        "chart": drawing,
-        "readouts": [[readout.x, readout.text] for readout in drawing.curves.readouts] if drawing.curves else [],
-        "layout": chart,
-        "step_rows": tables.step_rows(change) if change.attempts else (),
-        "health_tables": {"Before": tables.health_table(change.before), "After": tables.health_table(change.after)},
-        "difference_names": names,
-        "difference_rows": rows,
-        "kinds": tables.statistics_rows(dict(sorted(measured.report.kinds.items()))) if measured else (),
-        "phases": tables.statistics_rows(measured.report.phases) if measured else (),
-        "total": tables.statistics_rows({"all": measured.report.total}) if measured else (),
-        "limitations": tables.limitations(change, measured),
-        "version": trivet_version(),
-    }

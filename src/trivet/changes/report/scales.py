@@ -7,6 +7,7 @@ import math
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from itertools import pairwise
 
 # A pause is collapsed if it is longer than both this minimum and this fraction of the active time.
 _SHORTEST_FOLD_SECONDS = 120.0
@@ -27,8 +28,6 @@ class Stretch:
 
 @dataclass(frozen=True, slots=True)
 class Tick:
-    """An axis position and its label."""
-
     place: float
     label: str
 
@@ -54,7 +53,7 @@ class TimeScale:
     @property
     def folds(self) -> tuple[Stretch, ...]:
         """The collapsed pauses."""
-        pairs = zip(self.stretches, self.stretches[1:], strict=False)
+        pairs = pairwise(self.stretches)
         return tuple(Stretch(one.until, other.since, one.right, other.left) for one, other in pairs)
 
     def ticks(self, min_distance: float = 78.0) -> tuple[Tick, ...]:
@@ -117,7 +116,6 @@ class LinearScale:
         return _interpolate(min(max(value, 0.0), self.maximum), 0.0, self.maximum, self.bottom, self.top)
 
     def ticks(self) -> tuple[Tick, ...]:
-        """Return ticks at 0, half and the maximum."""
         return tuple(Tick(self.y(value), f"{value:g}") for value in (0.0, self.maximum / 2, self.maximum))
 
 
@@ -143,7 +141,6 @@ class LogScale:
         return _interpolate(exponent, self.low, self.high, self.bottom, self.top)
 
     def ticks(self) -> tuple[Tick, ...]:
-        """Return a tick at each power of ten."""
         return tuple(Tick(self.y(10.0**power), _latency(power)) for power in range(self.low, self.high + 1))
 
 

@@ -10,7 +10,6 @@ from trivet.probe.report import ProbeReport
 
 
 def summarize_change(change: Change, probe: ProbeReport) -> dict[str, Any]:
-    """Return the statistics of a change and of the probe that ran during it."""
     seconds = {node: _step_seconds(change, node) for node in change.node_names}
     return {
         "change": change.kind,

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 from trivet.changes.report.change import Attempt, Change, Ending, NodeFacts, Outcome, RecordedFinding, Snapshot
@@ -53,8 +53,6 @@ class Cell:
 
 @dataclass(frozen=True, slots=True)
 class StepRow:
-    """A step with its expected duration and one cell per node."""
-
     step: str
     what: str
     expected: str
@@ -70,12 +68,10 @@ class Difference:
 
     @property
     def changed(self) -> bool:
-        """Whether both are known and differ."""
         return UNKNOWN not in (self.before, self.after) and self.before != self.after
 
     @property
     def text(self) -> str:
-        """Both values if they differ, otherwise the known one."""
         if self.changed:
             return f"{self.before} → {self.after}"
         return self.after if self.before == UNKNOWN else self.before
@@ -90,7 +86,6 @@ class DifferenceRow:
 
 
 def tiles(change: Change, measured: Measurement | None) -> tuple[Tile, ...]:
-    """Return the key statistics, including the probe's if one ran."""
     change_tiles = (*_web_nodes(change), *_times(change))
     if measured is None:
         return (Tile("Availability", "not measured", "no probe ran during this change", WARNING), *change_tiles)
@@ -125,7 +120,6 @@ def _probe_tiles(measured: Measurement) -> tuple[Tile, ...]:
 
 
 def _order_tiles(measured: Measurement) -> tuple[Tile, ...]:
-    """Return the tile for verified orders, if the workload creates any."""
     order_result, name = measured.report.orders, measured.report.contract.orders
     if order_result is None or name is None:
         return ()
@@ -139,8 +133,7 @@ def _order_tiles(measured: Measurement) -> tuple[Tile, ...]:
 def _latency_tiles(measured: Measurement) -> tuple[Tile, ...]:
     before, during = measured.before, measured.during
     if before is None or before is during or not count_successes(before):
-        values = [_percentile(during, name) for name in ("p50", "p99")]
-        return tuple(Tile(name, latency(value), "") for name, value in zip(("p50", "p99"), values, strict=True))
+        return tuple(Tile(name, latency(_percentile(during, name)), "") for name in ("p50", "p99"))
     latency_tiles = []
     for name in ("p50", "p99"):
         earlier, later = _percentile(before, name), _percentile(during, name)
@@ -156,7 +149,7 @@ def _percentile(stats: RequestStats, name: str) -> float | None:
 
 
 def _times(change: Change) -> tuple[Tile, ...]:
-    seconds = {name: total for name in change.node_names if (total := node_seconds(change, name)) is not None}
+    seconds = {name: total for name in change.node_names if (total := _total_seconds(change.of(name))) is not None}
     caption = " · ".join(f"{name} {in_seconds(total)}" for name, total in seconds.items())
     # Web nodes go through each step together, so there are no per-node times.
     if not seconds or change.web_nodes_after is not None:
@@ -167,13 +160,12 @@ def _times(change: Change) -> tuple[Tile, ...]:
 
 
 def duration_of_gap(seconds: float) -> str:
-    """Format the length of a gap, in milliseconds if it is below one second."""
     return f"{seconds * 1000:.0f} ms" if seconds < 0.9995 else duration(seconds)
 
 
-def node_seconds(change: Change, node: str, step: str | None = None) -> float | None:
-    """Return the total time of a node's attempts, optionally for one step; None if none has ended."""
-    durations = [item.seconds for item in change.of(node, step) if item.seconds is not None]
+def _total_seconds(attempts: tuple[Attempt, ...]) -> float | None:
+    """Return the total time of the attempts; None if none has ended."""
+    durations = [item.seconds for item in attempts if item.seconds is not None]
     return sum(durations) if durations else None
 
 
@@ -189,7 +181,7 @@ def step_rows(change: Change) -> tuple[StepRow, ...]:
     expected_nodes = {node.name: node.expected_seconds for node in change.nodes}
     sums = []
     for name in change.node_names:
-        total, expected = node_seconds(change, name), expected_nodes.get(name)
+        total, expected = _total_seconds(change.of(name)), expected_nodes.get(name)
         caption = "" if expected is None else f"expected {in_seconds(expected)}"
         sums.append(Cell(in_seconds(total), WARNING if _is_slow(total, expected) else "", caption))
     return (*rows, StepRow("node", "", "", tuple(sums)))
@@ -198,15 +190,14 @@ def step_rows(change: Change) -> tuple[StepRow, ...]:
 def _step_cell(attempts: tuple[Attempt, ...], expected: float | None) -> Cell:
     if not attempts:
         return Cell(UNKNOWN)
-    durations = [item.seconds for item in attempts if item.seconds is not None]
-    text = in_seconds(sum(durations)) if durations else ""
+    total = _total_seconds(attempts)
     details = [f"{len(attempts)} attempts"] if len(attempts) > 1 else []
     details += [label(item.ending.value) for item in attempts if item.ending is not Ending.DONE]
     last = attempts[-1].ending
     tone = BAD if last is Ending.FAILED else WARNING if last is Ending.CUT_OFF else ""
-    if not tone and (len(details) > 1 or _is_slow(sum(durations) if durations else None, expected)):
+    if not tone and (len(details) > 1 or _is_slow(total, expected)):
         tone = WARNING
-    return Cell(text, tone, ", ".join(details))
+    return Cell("" if total is None else in_seconds(total), tone, ", ".join(details))
 
 
 def _is_slow(seconds: float | None, expected: float | None) -> bool:
@@ -221,35 +212,26 @@ def differences(change: Change) -> tuple[tuple[str, ...], tuple[DifferenceRow, .
     after = change.after.nodes if change.after else {}
     names = tuple(dict.fromkeys((*before, *after)))
     versions = sorted({name for facts in (*before.values(), *after.values()) for name in facts.versions})
-    properties: dict[str, Callable[[NodeFacts], str | None]] = {
-        "CPUs": lambda facts: None if facts.vcpus is None else f"{facts.vcpus:g}",
-        "memory": lambda facts: None if facts.memory_mib is None else f"{count(facts.memory_mib)} MiB",
-        "address": lambda facts: facts.address,
-        **{name: _version(name) for name in versions},
-    }
+    columns = [(_properties(before.get(name), versions), _properties(after.get(name), versions)) for name in names]
     rows = tuple(
-        DifferenceRow(title, tuple(_difference(before.get(name), after.get(name), value_of) for name in names))
-        for title, value_of in properties.items()
+        DifferenceRow(title, tuple(Difference(old[title], new[title]) for old, new in columns))
+        for title in _properties(None, versions)
     )
     if change.before and change.after and change.web_nodes_after is not None:
-        rows = (DifferenceRow("member", tuple(_member(name in before, name in after) for name in names)), *rows)
+        # Otherwise a removed web node would appear present.
+        cells = (Difference("yes" if name in before else "no", "yes" if name in after else "no") for name in names)
+        rows = (DifferenceRow("member", tuple(cells)), *rows)
     return names, rows if names else ()
 
 
-def _member(before: bool, after: bool) -> Difference:
-    """Return whether a node was a member before and after, so that a removed web node does not appear present."""
-    return Difference("yes" if before else "no", "yes" if after else "no")
-
-
-def _version(name: str) -> Callable[[NodeFacts], str | None]:
-    return lambda facts: facts.versions.get(name)
-
-
-def _difference(
-    before: NodeFacts | None, after: NodeFacts | None, value_of: Callable[[NodeFacts], str | None]
-) -> Difference:
-    known = [UNKNOWN if facts is None else value_of(facts) or UNKNOWN for facts in (before, after)]
-    return Difference(*known)
+def _properties(facts: NodeFacts | None, versions: list[str]) -> dict[str, str]:
+    facts = facts or NodeFacts(None, None, None, {})
+    return {
+        "CPUs": UNKNOWN if facts.vcpus is None else f"{facts.vcpus:g}",
+        "memory": UNKNOWN if facts.memory_mib is None else f"{count(facts.memory_mib)} MiB",
+        "address": facts.address or UNKNOWN,
+        **{name: facts.versions.get(name) or UNKNOWN for name in versions},
+    }
 
 
 @dataclass(frozen=True, slots=True)
@@ -271,7 +253,7 @@ def health_table(snapshot: Snapshot | None) -> HealthTable | None:
     findings = snapshot.findings
     reported = {item.service for item in findings}
     services = [*(name for name in SERVICES if name in reported), *sorted(reported - set(SERVICES))]
-    finding_nodes = dict.fromkeys(item.node for item in findings if item.node is not None)
+    finding_nodes = (item.node for item in findings if item.node is not None)
     nodes = tuple(dict.fromkeys((*snapshot.nodes, *finding_nodes)))
     cluster = any(item.node is None for item in findings)
     columns: tuple[str | None, ...] = (*nodes, None) if cluster else nodes
@@ -287,7 +269,6 @@ def health_table(snapshot: Snapshot | None) -> HealthTable | None:
 
 
 def _worst_state(findings: tuple[RecordedFinding, ...], service: str, node: str | None) -> str:
-    """Return the worst recorded state of a service on a node; empty if there is none."""
     states = [item.state for item in findings if item.service == service and item.node == node]
     return max(states, key=_severity, default="")
 
@@ -298,12 +279,9 @@ def _severity(state: str) -> int:
 
 
 def statistics_rows(groups: Mapping[str, RequestStats]) -> tuple[tuple[str, ...], ...]:
-    """Return a row of request, failure and latency statistics for each group."""
     rows = []
     for name, stats in groups.items():
-        times = stats.latency_ms
-        values = (times.p50, times.p90, times.p99, times.maximum)
-        shown = [latency(value if count_successes(stats) else None) for value in values]
+        shown = [latency(_percentile(stats, which)) for which in ("p50", "p90", "p99", "maximum")]
         rows.append((name, count(stats.requests), count(stats.failures), *shown))
     return tuple(rows)
 

@@ -52,8 +52,9 @@ def write_report(lines: Sequence[Mapping[str, Any]], folder: Path, *, probe: Pro
     page = render(change, measured)
     try:
         folder.mkdir(parents=True, exist_ok=True)
-        _write_atomically(files.json, text + "\n")
-        _write_atomically(files.html, page)
+        for path, content in ((files.json, text + "\n"), (files.html, page)):
+            # Service and request output may contain surrogates, which UTF-8 cannot encode.
+            replace_file(path, content.encode(errors="backslashreplace"))
         if probe:
             save_results(ResultKind.CHANGE, summarize_change(change, probe))
     except OSError as error:
@@ -66,9 +67,3 @@ def _file_stem(change: Change) -> str:
     parts = (change.environment or "environment", f"{started:%Y%m%d-%H%M%S}", change.kind or "change")
     # The parts come from the journal, so strip anything that could escape the directory.
     return re.sub(r"[^A-Za-z0-9_-]+", "-", "-".join(parts)).strip("-")[:120]
-
-
-def _write_atomically(path: Path, text: str) -> None:
-    """Write a file atomically."""
-    # Service and request output may contain surrogates, which UTF-8 cannot encode.
-    replace_file(path, text.encode(errors="backslashreplace"))
