@@ -187,7 +187,7 @@ def test_a_restart_of_the_services_needs_no_provider(monkeypatch: pytest.MonkeyP
     monkeypatch.setattr(cluster, "check_secrets", lambda _environment: None)
     bare = dataclasses.replace(environment(), variables={"trivet_provider": "command"})
     live, restart = object.__new__(LiveCluster), Change(Kind.RESTART, (bare.nodes[0].name,))
-    live._environment = bare
+    live.environment = bare
     live.check(restart.needs_machines)
     NodeSteps(bare, cast(Nodes, None), cast(StatusCache, None), bare.nodes[0], restart, "owner", print)
     with pytest.raises(TrivetError, match="trivet_provider_command"):

@@ -13,9 +13,9 @@ from tests.unit.environments import NAMES, environment
 from tests.unit.rollout.simulation import Handle, World, change_of
 from trivet.changes.rollout.change import Change, Kind, Step
 from trivet.changes.rollout.cluster_state import debian_releases
+from trivet.changes.rollout.engine import check_upgrade
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.rollout.rotations import Rotations
-from trivet.changes.rollout.upgrade import check_upgrade
 from trivet.changes.run.events import Event, Noted
 from trivet.errors import ChangeHalted, InputError, RemoteError
 from trivet.model import Environment, Node

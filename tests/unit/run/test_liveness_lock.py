@@ -10,11 +10,11 @@ from pathlib import Path
 
 import pytest
 
-from trivet.changes.run.liveness_lock import TIME_FORMAT, hold_liveness_lock, is_dead_local_run
+from trivet.changes.run.lease import TIME_FORMAT, hold_liveness_lock, is_dead_local_run
 
 OWNER = "operator@laptop:1"
 DIES = (
-    "import os; from trivet.changes.run.liveness_lock import hold_liveness_lock as alive; "
+    "import os; from trivet.changes.run.lease import hold_liveness_lock as alive; "
     "run = alive('operator@laptop:1'); run.__enter__(); os._exit(9)"
 )
 

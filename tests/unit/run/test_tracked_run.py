@@ -117,9 +117,7 @@ def test_killed_converge_is_interrupted_after_lease_expiry_and_blocks_nothing(
     if not leased:
         monkeypatch.setattr("trivet.changes.run.runs._is_running_locally", lambda process: False)
     assert newest(agents).state == INTERRUPTED
-    open_changes = [
-        item for item in list_changes(NodeJournals(nodes_of(agents)).summaries()) if item["state"] in OPEN_STATES
-    ]
+    open_changes = [item for item in list_changes(NodeJournals(nodes_of(agents))) if item["state"] in OPEN_STATES]
     assert open_changes == []
     with track_run(nodes_of(agents), "converge", "converge"):
         pass

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from tests.unit.model.test_environment import environment, listing
-from trivet.changes.backup.verification_image import verification_image
+from trivet.changes.backup.verify import verification_image
 from trivet.errors import InputError
 from trivet.node.services.backup.catalogue import Backup, Database, Files, parse_manifest
 

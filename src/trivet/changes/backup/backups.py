@@ -3,11 +3,11 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from trivet.changes.run.lease import run_owner
+from trivet.changes.run.remote import query_reachable
 from trivet.changes.run.tracked_run import track_run
 from trivet.errors import ChangeHalted, InputError, RemoteError
 from trivet.machines.remote import Nodes
@@ -74,7 +74,6 @@ def get_backup(nodes: Nodes, name: str) -> Backup:
 
 
 def find_backup(environment: Environment, listing: Listing, name: str) -> Backup:
-    """Like :func:`get_backup`, but search an existing listing."""
     label = environment.label
     if reason := listing.damaged.get(name):
         raise InputError(f"backup {name} cannot be restored: {reason}", f"trivet backup list {label}")
@@ -110,9 +109,8 @@ def create(environment: Environment, keep: str, *, anywhere: bool, log: LogFunct
 
 def _eligible_node(nodes: Nodes, *, anywhere: bool) -> Node:
     environment = nodes.environment
-    argv = ("backup", "fit")
-    results = nodes.in_parallel(lambda node: nodes.run_agent(node, argv), environment.nodes)
-    reasons_by_node = {result.node: nodes.parse_response(result, argv)["why"] for result in results if result.reached}
+    responses = query_reachable(nodes, environment.nodes, "backup", "fit")
+    reasons_by_node = {name: response["why"] for name, response in responses.items()}
     eligible = [name for name, reason in reasons_by_node.items() if reason is None]
     if eligible or (anywhere and reasons_by_node):
         return environment.node((eligible or list(reasons_by_node))[0])
@@ -158,8 +156,3 @@ def delete(environment: Environment, names: Sequence[str]) -> list[str]:
         ids = [name if name in listing.damaged else find_backup(environment, listing, name).id for name in names]
         nodes.agent(reachable_node(nodes), "backup", "forget", *ids, timeout=PRUNE_SECONDS)
     return ids
-
-
-def manifest(backup: Backup) -> str:
-    """Serialize a backup as JSON."""
-    return json.dumps(backup.to_dict())

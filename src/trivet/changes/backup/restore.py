@@ -7,8 +7,8 @@ Slow steps that can fail, such as reading the repository, run before any live da
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
@@ -22,8 +22,9 @@ from trivet.changes.backup.backups import (
     require_backups,
 )
 from trivet.changes.deploy.steps import DeploySteps
-from trivet.changes.rollout.plan import Refusal
-from trivet.changes.run.events import Listener, Progressed, RunStarted, StepEnded, StepStarted
+from trivet.changes.rollout.plan import Refusal, refusal_data
+from trivet.changes.run.events import Listener, RunStarted, StepEnded, StepStarted, progress_logger
+from trivet.changes.run.remote import parse_or_halt, query_reachable
 from trivet.changes.run.tracked_run import TrackedRun, track_run
 from trivet.errors import ChangeHalted, InputError, RemoteError, TrivetError
 from trivet.machines.ansible import run_playbook
@@ -42,8 +43,6 @@ HOOK = "post_deploy"
 
 
 class RestoreScope(StrEnum):
-    """What is restored."""
-
     BESIDE = "beside"
     """A database or some of its tables, into a new database. Live data is not changed."""
     DATABASE = "database"
@@ -125,7 +124,7 @@ class RestorePlan:
             "steps": [{"step": name, "what": what} for name, what in self.steps.items()],
             "customers": self.customers,
             "kept": self.kept,
-            "refusals": [{"reason": item.reason, "next": item.next_command} for item in self.refusals],
+            "refusals": refusal_data(self.refusals),
         }
 
 
@@ -213,6 +212,7 @@ class Restore:
         self._plan = restore_plan
         self._request = restore_plan.wish
         self._listener = listener
+        self._log = progress_logger(listener)
         self._report = RestoreReport(restore_plan)
 
     def apply(self) -> RestoreReport:
@@ -220,30 +220,33 @@ class Restore:
         started = time.monotonic()
         with Nodes(self._environment) as nodes, track_run(nodes, "restore", self._plan.purpose) as run:
             self._listener(RunStarted(run.journal, self._plan.purpose, self._plan.to_dict()))
-            handlers = {
-                RestoreScope.BESIDE: self._restore_copy,
-                RestoreScope.DATABASE: self._restore_in_place,
-                RestoreScope.FILES: self._restore_files,
-                RestoreScope.EVERYTHING: self._restore_everything,
-            }
-            handlers[self._request.aim](nodes, run)
+            match self._request.aim:
+                case RestoreScope.BESIDE:
+                    with self._step("load"):
+                        self._load(nodes, _load_node(nodes), self._request.into)
+                case RestoreScope.DATABASE:
+                    self._restore_in_place(nodes, run)
+                case RestoreScope.FILES:
+                    with self._step("files"):
+                        paths = ("--path", self._request.path, "--into", self._request.into)
+                        self._run_backup_command(nodes, reachable_node(nodes), "files", *paths)
+                case RestoreScope.EVERYTHING:
+                    self._restore_everything(nodes, run)
             self._report.seconds = round(time.monotonic() - started, 1)
             run.result = {"backup": self._plan.backup.id, **self._report.result}
         return self._report
-
-    def _restore_copy(self, nodes: Nodes, run: TrackedRun) -> None:
-        self._step("load", lambda: self._load(nodes, _load_node(nodes), self._request.into))
 
     def _restore_in_place(self, nodes: Nodes, run: TrackedRun) -> None:
         stamp = self._plan.backup.id.replace("-", "_")
         node = _load_node(nodes)
         # A copy left by an interrupted restore would block this one. Its data is all in the backup.
         nodes.run(node, ["mariadb", "--execute", f"DROP DATABASE IF EXISTS restored_{stamp}"], QUERY_SECONDS)
-        self._step("load", lambda: self._load(nodes, node, f"restored_{stamp}"))
+        with self._step("load"):
+            self._load(nodes, node, f"restored_{stamp}")
         steps = DeploySteps(self._environment, nodes, run.owner, self._log)
         argv = ("backup", "exchange", self._request.database, f"restored_{stamp}", f"before_{stamp}")
-
-        def exchange() -> None:
+        run.lease.check()
+        with self._step("exchange"):
             try:
                 steps.stop_workers()
                 steps.hold()
@@ -254,60 +257,41 @@ class Restore:
                 raise
             finally:
                 steps.release()
-
-        run.lease.check()
-        self._step("exchange", exchange)
-        self._step("refresh", lambda: self._refresh(nodes, steps))
-
-    def _restore_files(self, nodes: Nodes, run: TrackedRun) -> None:
-        argv = ["files", "--id", self._plan.backup.id, "--path", self._request.path, "--into", self._request.into]
-        self._step("files", lambda: self._run_backup_command(nodes, reachable_node(nodes), argv))
+        with self._step("refresh"):
+            self._refresh(nodes, steps)
 
     def _restore_everything(self, nodes: Nodes, run: TrackedRun) -> None:
         steps = DeploySteps(self._environment, nodes, run.owner, self._log)
         first, *others = self._environment.nodes
-        name = self._plan.backup.id
-        self._step(
-            "read",
-            lambda: self._run_backup_command(nodes, first, ["prepare", "--id", name, *self._point_in_time_arguments()]),
-        )
+        with self._step("read"):
+            self._run_backup_command(nodes, first, "prepare", *self._point_in_time_arguments())
         run.lease.check()
-
-        def stop() -> None:
+        with self._step("stop"):
             steps.announce()
             steps.stop_workers()
             nodes.agents(self._environment.nodes, "backup", "give-way", timeout=QUERY_SECONDS)
-
-        def join() -> None:
+        with self._step("install"):
+            self._run_backup_command(nodes, first, "install")
+        with self._step("join"):
             for node in others:
-                self._run_checked(nodes, node, ["systemctl", "start", "mariadb"], JOIN_SECONDS)
+                result = nodes.run(node, ["systemctl", "start", "mariadb"], JOIN_SECONDS)
+                if result.code != 0:
+                    raise ChangeHalted(f"{node.name}: systemctl start mariadb: {result.error or result.output}")
+                self._log(node.name, "systemctl start mariadb: done")
             run_playbook(self._environment, "restore/accounts.yml", interruptible=False)
-
-        def serve() -> None:
+        with self._step("files"):
+            self._run_backup_command(nodes, first, "files")
+        with self._step("serve"):
             for node in self._environment.machines:
                 nodes.agent(node, "release", "sync", "--wait", "60", timeout=QUERY_SECONDS)
             self._refresh(nodes, steps)
             steps.release()
             steps.check_health()
 
-        self._step("stop", stop)
-        self._step("install", lambda: self._run_backup_command(nodes, first, ["install", "--id", name]))
-        self._step("join", join)
-        self._step("files", lambda: self._run_backup_command(nodes, first, ["files", "--id", name]))
-        self._step("serve", serve)
-
     def _load(self, nodes: Nodes, node: Node, into: str) -> None:
         tables = [word for table in self._request.tables for word in ("--table", table)]
-        argv = [
-            "load",
-            "--id",
-            self._plan.backup.id,
-            *self._point_in_time_arguments(),
-            "--database",
-            self._request.database,
-            *tables,
-        ]
-        self._run_backup_command(nodes, node, [*argv, "--into", into])
+        source = [*self._point_in_time_arguments(), "--database", self._request.database, *tables]
+        self._run_backup_command(nodes, node, "load", *source, "--into", into)
 
     def _point_in_time_arguments(self) -> list[str]:
         return [] if self._request.moment is None else ["--to", str(self._request.moment)]
@@ -322,38 +306,25 @@ class Restore:
         if self._environment.terms[cache.ENABLED]:
             nodes.agent(node, "cache", "purge", ALL)
 
-    def _run_backup_command(self, nodes: Nodes, node: Node, argv: list[str]) -> None:
-        """Run a long ``backup`` subcommand on a node and log its progress."""
-        command = ["trivet-agent", "backup", *argv]
+    def _run_backup_command(self, nodes: Nodes, node: Node, subcommand: str, *options: str) -> None:
+        """Run a long ``backup`` subcommand for the plan's backup on a node, and log its progress."""
+        command = ["trivet-agent", "backup", subcommand, "--id", self._plan.backup.id, *options]
         result = nodes.follow(node, command, lambda line: self._log(node.name, line), RESTORE_SECONDS)
-        try:
-            self._report.result |= nodes.parse_response(result, ["backup", argv[0]])
-        except RemoteError as error:
-            raise ChangeHalted(error.message) from error
+        self._report.result |= parse_or_halt(nodes, result, ["backup", subcommand])
 
-    def _run_checked(self, nodes: Nodes, node: Node, argv: list[str], seconds: float) -> None:
-        result = nodes.run(node, argv, seconds)
-        if result.code != 0:
-            raise ChangeHalted(f"{node.name}: {' '.join(argv)}: {result.error or result.output}")
-        self._log(node.name, f"{' '.join(argv)}: done")
-
-    def _step(self, name: str, work: Callable[[], None]) -> None:
+    @contextmanager
+    def _step(self, name: str) -> Iterator[None]:
         self._listener(StepStarted(name))
         started = time.monotonic()
-        work()
+        yield
         self._report.steps[name] = round(time.monotonic() - started, 1)
         self._listener(StepEnded(name, self._report.steps[name]))
-
-    def _log(self, node: str, text: str) -> None:
-        self._listener(Progressed(node, text))
 
 
 def _load_node(nodes: Nodes) -> Node:
     """Choose the node for the disk-intensive load, avoiding the database writer if possible."""
-    argv = ("backup", "fit")
     environment = nodes.environment
-    results = nodes.in_parallel(lambda node: nodes.run_agent(node, argv), environment.nodes)
-    responses = {result.node: nodes.parse_response(result, argv) for result in results if result.reached}
+    responses = query_reachable(nodes, environment.nodes, "backup", "fit")
     if not responses:
         raise RemoteError(f"no node of {environment.name} is reachable", f"trivet status {environment.label}")
     # Older agents report only "why", not "writer".

@@ -13,20 +13,24 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from pathlib import Path
 from typing import IO, Any
 
 import trivet
-from trivet.changes.backup.backups import QUERY_SECONDS, get_backup, manifest, reachable_node, require_backups
-from trivet.changes.backup.verification_image import verification_image
-from trivet.errors import GridError, RemoteError
+from trivet.changes.backup.backups import QUERY_SECONDS, get_backup, reachable_node, require_backups
+from trivet.containers.image import Recipe
+from trivet.errors import GridError, InputError, RemoteError
 from trivet.machines.remote import Nodes, node_command
-from trivet.machines.scratch import EXCHANGE, ScratchDatabase, scratch_database
+from trivet.machines.scratch import EXCHANGE, ScratchDatabase, scratch_database, scratch_image
 from trivet.model import Environment, Node
+from trivet.model.package_sources import PHP_SOURCE, PRESETS, PackageSource, php_versions
 from trivet.node.agent import archive
 from trivet.node.services.backup.catalogue import Backup, Verification, parse_manifest
 from trivet.node.services.backup.restic_errors import BUSY
+from trivet.node.specs import debian
+from trivet.node.specs.host import DEBIAN_RELEASE
+from trivet.node.specs.php import loaded_extensions, packages_of
 
 AGENT, MANIFEST = "agent.pyz", "manifest.json"
 EXAMINE = f"""
@@ -73,7 +77,7 @@ def _verify(nodes: Nodes, backup: Backup, log: LogFunction) -> Verification:
     with scratch_database(log, memory_mib=MEMORY_MIB, label=label, image=image) as server:
         server.stop()
         (server.path / AGENT).write_bytes(archive.build(Path(trivet.__file__).parent))
-        (server.path / MANIFEST).write_text(manifest(backup), encoding="utf-8")
+        (server.path / MANIFEST).write_text(json.dumps(backup.to_dict()), encoding="utf-8")
         log(f"restoring the database of {backup.id}")
         database = _examine_part(server, nodes, node, backup, "database")
         log(f"reading {backup.files.number} files of {backup.id}")
@@ -136,3 +140,39 @@ def stream_backup(node: Node, backup: Backup, part: str) -> Iterator[IO[bytes]]:
             raise RemoteError(f"cannot read the {part} of {backup.id}: {reason}")
     if consumer_error is not None:
         raise consumer_error
+
+
+def verification_image(environment: Environment, backup: Backup) -> Recipe:
+    """Return an image with the backup's MariaDB series and its release's PHP, preferably on the nodes' Debian.
+
+    Raises:
+        InputError: Neither Debian nor ``php_source`` provides the backup's PHP together with its MariaDB.
+    """
+    series = ".".join(backup.database.version.split(".")[:2])
+    node_release = debian.RELEASES[environment.terms[DEBIAN_RELEASE]]
+    database_source, php_source = environment.database_source, environment.php_source
+    candidates: list[tuple[debian.Release, PackageSource | None]] = []
+    if database_source and database_source.series == series:
+        candidates.append((node_release, database_source))
+    candidates += [(release, None) for release in debian.RELEASES.values() if release.mariadb == series]
+    for release, source in candidates or [(debian.DEFAULT, None)]:
+        if source and backup.instance and not backup.php and len(candidates) > 1:
+            # A backup without a PHP version is from an older Trivet, which used Debian's own MariaDB and PHP.
+            continue
+        php = backup.php or release.php
+        if php not in php_versions(release, php_source):
+            continue
+        image = scratch_image(release.name, source)
+        extensions = packages_of(php, backup.extensions or loaded_extensions(php, ()))
+        packages = tuple(sorted({*image.packages, "redis-server", "zstd", f"php{php}-cli", *extensions}))
+        image = replace(image, name=f"proof-{release.name}", packages=packages)
+        if backup.php and php_source and php in php_source.versions:
+            # An extension's package may install a second PHP.
+            commands = (*image.commands, f"chroot $1 update-alternatives --set php /usr/bin/php{php}")
+            image = replace(image, commands=commands, package_sources=(*image.package_sources, php_source))
+        return image
+    raise InputError(
+        f"backup {backup.id} cannot be verified: its release needs PHP {backup.php}, and neither {PHP_SOURCE} nor a "
+        f"Debian release with MariaDB {series} has it",
+        f"add this line to {environment.inventory}: {PHP_SOURCE}: {PRESETS[PHP_SOURCE].name}",
+    )

@@ -22,7 +22,6 @@ from trivet.release.runtime.versions import version_errors
 def check_runtime(
     environment: Environment, project: Project, application: Application, *, proxied: bool = True
 ) -> None:
-    """Raise the first of :func:`runtime_problems`, if any."""
     for problem in runtime_problems(environment, project, application, proxied=proxied):
         raise problem
 
@@ -100,6 +99,5 @@ def _unsupported_php_hint(version: str, application: Application) -> str:
 
 
 def _find_relationship(project: Project, application: Application, kind: str) -> str | None:
-    """Return the name of the application's first relationship to this type of service."""
     kinds = {service.id: service.type for service in project.services}
     return next((item.name for item in application.relationships if kinds.get(item.service) == kind), None)

@@ -6,7 +6,7 @@ from __future__ import annotations
 import hashlib
 import json
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
@@ -55,7 +55,6 @@ class DeployConfiguration:
 
     @property
     def data(self) -> DataLocations:
-        """The locations of the application's data."""
         databases = (name for account in self.accounts for name in account.rights)
         mounts = (mount.source for mount in self.instance.mounts if mount.shared)
         return DataLocations(self.instance.application, frozenset(databases), frozenset(mounts))
@@ -85,14 +84,15 @@ def compose(
     check_runtime(environment, project, application)
     if reach is None:
         _check_cores(environment, project)
-    inputs = _Inputs(environment, project, files, custom, reach, (application.name, *(item.name for item, _ in beside)))
+    applications = (application, *(item for item, _ in beside))
+    inputs = _Inputs(environment, project, files, custom, reach, tuple(item.name for item in applications))
     others = []
     for item, other_release in beside:
         check_runtime(environment, project, item, proxied=False)
         others.append(_named_instance(inputs, item, other_release, ()))
-    accounts = [account for name in (application, *(item for item, _ in beside)) for account in _accounts(inputs, name)]
+    accounts = [account for item in applications for account in _accounts(inputs, item)]
     instance = _named_instance(inputs, application, release, tuple(others))
-    related = {item.service for app in (application, *(item for item, _ in beside)) for item in app.relationships}
+    related = {item.service for app in applications for item in app.relationships}
     cores = {
         service: {name: core.packed(files) for name, core in service_cores.items()}
         for service, service_cores in project.cores.items()
@@ -283,34 +283,34 @@ def _application_key(environment: Environment) -> str:
 REDIS_TYPES = ("redis", "redis-persistent", "valkey", "valkey-persistent")
 
 
+def _endpoints(project: Project, application: Application) -> Iterator[tuple[Service, str]]:
+    services = {service.id: service for service in project.services}
+    for item in application.relationships:
+        if item.service in services:
+            yield services[item.service], item.endpoint
+
+
 def _logins(environment: Environment, project: Project, application: Application) -> dict[tuple[str, str], Login]:
     """Return the credentials for each of the application's relationships, by service and endpoint."""
-    services = {service.id: service for service in project.services}
     secrets = environment.variables["trivet_secrets"]
     logins = {}
-    for item in application.relationships:
-        service = services.get(item.service)
-        if service is not None and service.type in DATABASES:
-            account = _account(environment, application, service, item.endpoint)
-            logins[item.service, item.endpoint] = Login(account.user, account.password)
-        elif service is not None and service.type in REDIS_TYPES:
-            logins[item.service, item.endpoint] = Login(password=secrets["redis_password"])
-        elif service is not None and service.type == "rabbitmq":
-            login = Login(environment.terms[rabbitmq.USER], secrets["rabbitmq_password"])
-            logins[item.service, item.endpoint] = login
+    for service, endpoint in _endpoints(project, application):
+        if service.type in DATABASES:
+            account = _account(environment, application, service, endpoint)
+            logins[service.id, endpoint] = Login(account.user, account.password)
+        elif service.type in REDIS_TYPES:
+            logins[service.id, endpoint] = Login(password=secrets["redis_password"])
+        elif service.type == "rabbitmq":
+            logins[service.id, endpoint] = Login(environment.terms[rabbitmq.USER], secrets["rabbitmq_password"])
     return logins
 
 
 def _accounts(inputs: _Inputs, application: Application) -> tuple[Account, ...]:
-    """Return one account for each database endpoint that the application uses."""
-    services = {service.id: service for service in inputs.project.services}
     accounts: dict[str, Account] = {}
-    for relationship in application.relationships:
-        service = services.get(relationship.service)
-        if service is None or service.type not in DATABASES:
-            continue
-        account = _account(inputs.environment, application, service, relationship.endpoint)
-        accounts[account.user] = account
+    for service, endpoint in _endpoints(inputs.project, application):
+        if service.type in DATABASES:
+            account = _account(inputs.environment, application, service, endpoint)
+            accounts[account.user] = account
     return tuple(accounts.values())
 
 

@@ -67,21 +67,17 @@ def _database_script(name: str) -> str:
 
 
 def _account_script(account: Account) -> str:
-    grantee = f"{literal(account.user)}@'%'"
-    known = f"SELECT 1 FROM mysql.global_priv WHERE User = {literal(account.user)} AND Host = '%'"
-    secret = f"JSON_VALUE(Priv, '$.authentication_string') = PASSWORD({literal(account.password)})"
+    user, password = literal(account.user), literal(account.password)
+    grantee = f"{user}@'%'"
+    known = f"SELECT 1 FROM mysql.global_priv WHERE User = {user} AND Host = '%'"
+    secret = f"JSON_VALUE(Priv, '$.authentication_string') = PASSWORD({password})"
     names = ", ".join(literal(name) for name in sorted(account.rights))
-    surplus = f"SELECT Db FROM mysql.db WHERE User = {literal(account.user)} AND Host = '%' AND Db NOT IN ({names})"
+    surplus = f"SELECT Db FROM mysql.db WHERE User = {user} AND Host = '%' AND Db NOT IN ({names})"
     return "\n".join(
         [
-            _only_if(
-                f"NOT EXISTS ({known})",
-                f"CREATE USER IF NOT EXISTS {grantee} IDENTIFIED BY {literal(account.password)}",
-            ),
+            _only_if(f"NOT EXISTS ({known})", f"CREATE USER IF NOT EXISTS {grantee} IDENTIFIED BY {password}"),
             *(_grant_script(grantee, name, right) for name, right in sorted(account.rights.items())),
-            _only_if(
-                f"NOT EXISTS ({known} AND {secret})", f"ALTER USER {grantee} IDENTIFIED BY {literal(account.password)}"
-            ),
+            _only_if(f"NOT EXISTS ({known} AND {secret})", f"ALTER USER {grantee} IDENTIFIED BY {password}"),
             f"""BEGIN NOT ATOMIC
   FOR surplus IN ({surplus}) DO
     EXECUTE IMMEDIATE CONCAT('REVOKE ALL PRIVILEGES ON `', surplus.Db, '`.* FROM ', {literal(grantee)});

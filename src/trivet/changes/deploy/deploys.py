@@ -10,18 +10,17 @@ from typing import Any
 
 from trivet.changes.deploy.compose import DeployConfiguration, compose
 from trivet.changes.deploy.disk_space import disk_space_refusals
-from trivet.changes.deploy.plan import (
-    ROLLBACK,
-    DeployPlan,
-)
+from trivet.changes.deploy.plan import DEPLOY, ROLLBACK, DeployPlan
 from trivet.changes.deploy.planner import Planner, active_instance
 from trivet.changes.deploy.run import DeployContext, DeployReport
 from trivet.changes.deploy.runner import DeployRunner
-from trivet.changes.deploy.source import CheckedProject, Source
+from trivet.changes.deploy.source import CheckedProject
 from trivet.changes.rollout.rotations import raise_if_refused
 from trivet.changes.run.base import Operation
-from trivet.changes.run.journal import Journal
-from trivet.changes.run.lease import lease_holder
+from trivet.changes.run.copies import NodeJournals
+from trivet.changes.run.events import lease_logger
+from trivet.changes.run.journal import Journal, unfinished_changes
+from trivet.changes.run.lease import Lease, lease_holder
 from trivet.errors import InputError
 from trivet.machines.remote import Nodes
 from trivet.release.build import Release
@@ -42,8 +41,7 @@ class Deploys(Operation):
 
     def serving(self) -> str:
         """Return the name of the active release. Raise InputError if there is none."""
-        with self._connected() as nodes:
-            current = active_instance(self._planner(nodes).listed())
+        current = active_instance(self.listed())
         if current is None:
             raise InputError(
                 f"{self._environment.name} has no active release yet", f"trivet deploy {self._environment.label} DIR"
@@ -53,12 +51,12 @@ class Deploys(Operation):
     def listed(self) -> dict[str, dict[str, Any]]:
         """Return the output of ``trivet-agent release list`` for each reachable node."""
         with self._connected() as nodes:
-            return self._planner(nodes).listed()
+            return Planner(nodes).listed()
 
     def check(self) -> None:
         """Raise InputError if the state of the nodes does not allow a deploy. Called before building."""
         with self._connected() as nodes:
-            refusals = self._planner(nodes).refusals()
+            refusals = Planner(nodes).refusals()
         if refusals:
             raise InputError("; ".join(item.reason for item in refusals), refusals[0].next_command)
 
@@ -90,38 +88,37 @@ class Deploys(Operation):
             leave_data: allow a release that no longer uses some of the active release's data.
         """
         with self._connected() as nodes:
-            return self._planner(nodes).forward(opened, release, composed, leave_data=leave_data)
+            return Planner(nodes).forward(opened, release, composed, leave_data=leave_data)
 
     def apply(self, plan: DeployPlan, composed: DeployConfiguration, release: Release) -> DeployReport:
         """Run a deploy. If it fails or is stopped before the *record* step, it is undone."""
         raise_if_refused(plan)
-        with self._with_sessions() as nodes, self._runner(nodes).lease(plan.purpose, take_over=False) as lease:
+        with self._leased(plan.purpose, take_over=False) as (nodes, runner, lease):
             # Another change may have run between planning and acquiring the lease.
-            node_releases = self._planner(nodes).listed()
+            node_releases = Planner(nodes).listed()
             refusals = (
-                *self._planner(nodes).refusals(),
+                *Planner(nodes).refusals(),
                 *disk_space_refusals((release, *composed.beside), node_releases, plan.nodes),
             )
             plan = replace(plan, before=active_instance(node_releases), refusals=refusals)
             raise_if_refused(plan)
-            return self._runner(nodes).begin(lease, plan, DeployContext(composed, release))
+            return runner.begin(lease, plan, DeployContext(composed, release))
 
     def rollback(self, instance: str = "") -> DeployReport:
         """Activate the previous instance, or the named one, without running a deploy hook.
 
         If a deploy was interrupted, that deploy is reverted instead.
         """
-        with self._with_sessions() as nodes, self._runner(nodes).lease(ROLLBACK, take_over=True) as lease:
-            interrupted = self._runner(nodes).open_journal()
+        with self._leased(ROLLBACK, take_over=True) as (nodes, runner, lease):
+            interrupted = self._open_journal(nodes)
             if interrupted is not None:
-                return self._runner(nodes).revert(lease, interrupted)
-            plan = self._planner(nodes).back(instance)
-            return self._runner(nodes).begin(lease, plan, DeployContext())
+                return runner.revert(lease, interrupted)
+            return runner.begin(lease, Planner(nodes).back(instance), DeployContext())
 
     def resume(self) -> DeployReport:
         """Resume the interrupted deploy from where its journal ends."""
-        with self._with_sessions() as nodes, self._runner(nodes).lease("deploy, resumed", take_over=True) as lease:
-            return self._runner(nodes).resume(lease, self._interrupted_journal(nodes))
+        with self._leased("deploy, resumed", take_over=True) as (nodes, runner, lease):
+            return runner.resume(lease, self._interrupted_journal(nodes))
 
     def check_open(self) -> None:
         """Raise InputError if there is no interrupted deploy."""
@@ -129,18 +126,21 @@ class Deploys(Operation):
             self._interrupted_journal(nodes)
 
     @contextmanager
-    def _with_sessions(self) -> Iterator[Nodes]:
-        """Open an agent session on each reachable node, since a deploy sends each about sixty commands."""
+    def _leased(self, purpose: str, *, take_over: bool) -> Iterator[tuple[Nodes, DeployRunner, Lease]]:
+        """Hold the lease, with an agent session on each reachable node: a deploy sends each about sixty commands."""
+        log = lease_logger(self._listener)
         with self._connected() as nodes:
             machines = self._environment.machines
             results = nodes.run_on(machines, ["true"], timeout=15)
-            with nodes.sessions(
-                [node for node, result in zip(machines, results, strict=True) if result.reached], *AGENT_COMMANDS
+            reachable = [node for node, result in zip(machines, results, strict=True) if result.reached]
+            with (
+                nodes.sessions(reachable, *AGENT_COMMANDS),
+                Lease(nodes, self._owner, purpose, take_over=take_over, at_once=True, log=log) as lease,
             ):
-                yield nodes
+                yield nodes, DeployRunner(self._environment, nodes, self._owner, self._listener, self._stop), lease
 
     def _interrupted_journal(self, nodes: Nodes) -> Journal:
-        journal = self._runner(nodes).open_journal()
+        journal = self._open_journal(nodes)
         if journal is None:
             raise InputError(
                 f"{self._environment.name} has no interrupted deploy",
@@ -148,11 +148,9 @@ class Deploys(Operation):
             )
         return journal
 
-    def _planner(self, nodes: Nodes) -> Planner:
-        return Planner(self._environment, nodes)
-
-    def _runner(self, nodes: Nodes) -> DeployRunner:
-        return DeployRunner(self._environment, nodes, self._owner, self._listener, self._stop)
-
-
-__all__ = ["ROLLBACK", "DeployReport", "Deploys", "Source"]
+    def _open_journal(self, nodes: Nodes) -> Journal | None:
+        copies = NodeJournals(nodes)
+        for item in unfinished_changes(copies):
+            if item["change"].get("kind") in (DEPLOY, ROLLBACK):
+                return Journal.reopen(self._environment.label, item["id"], copies)
+        return None

@@ -31,6 +31,7 @@ def disk_space_refusals(
 
 
 def _node_refusals(name: str, releases: Sequence[Release], listing: Mapping[str, Any]) -> Iterator[Refusal]:
+    names = " with ".join(release.name for release in releases)
     archive_bytes = sum(release.size_bytes for release in releases if release.name not in listing["archives"])
     unpacked = [release.manifest for release in releases if release.name not in listing["releases"]]
     files = sum(int(manifest.get("files", 0)) for manifest in unpacked)
@@ -44,16 +45,11 @@ def _node_refusals(name: str, releases: Sequence[Release], listing: Mapping[str,
         if needed > available["bytes"]:
             yield Refusal(
                 f"{name}: not enough disk space: {path} has {available['bytes'] // MIB} MiB available, but "
-                f"{_names(releases)} needs {-(-needed // MIB)} MiB",
+                f"{names} needs {-(-needed // MIB)} MiB",
                 f"du -xh -d2 {path}, on {name}; then remove what is not needed",
             )
         elif available["inodes"] is not None and inodes > available["inodes"]:
             yield Refusal(
-                f"{name}: not enough inodes: {path} has {available['inodes']} available, but "
-                f"{_names(releases)} needs {inodes}",
+                f"{name}: not enough inodes: {path} has {available['inodes']} available, but {names} needs {inodes}",
                 f"du -x --inodes -d2 {path}, on {name}; then remove what is not needed",
             )
-
-
-def _names(releases: Sequence[Release]) -> str:
-    return " with ".join(release.name for release in releases)

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
 
-from trivet.changes.rollout.plan import Refusal, describe_unfinished
+from trivet.changes.rollout.plan import Refusal, describe_unfinished, refusal_data
 from trivet.node.agent.journal import OPEN_STATES
 from trivet.node.specs.application import STEPS
 
@@ -128,7 +128,7 @@ class DeployPlan:
             },
             "nodes": [{"name": name, "reason": "serves the application"} for name in self.nodes],
             "steps": [{"step": step.value, "what": WHAT_HAPPENS[step]} for step in self.steps],
-            "refusals": [{"reason": item.reason, "next": item.next_command} for item in self.refusals],
+            "refusals": refusal_data(self.refusals),
             "warnings": list(self.warnings),
         }
 
@@ -159,14 +159,12 @@ class DeployProgress:
     Attributes:
         ended: the steps that finished.
         held: whether requests must be held; None if that is not decided yet.
-        switched: whether the *record* step has started, so that nodes may be serving the new instance.
         begun: the steps that started.
     """
 
     ended: frozenset[DeployStep]
     held: bool | None
-    switched: bool
-    begun: frozenset[DeployStep] = frozenset()
+    begun: frozenset[DeployStep]
 
     @property
     def is_extending(self) -> bool:
@@ -176,22 +174,15 @@ class DeployProgress:
     @property
     def may_be_undone(self) -> bool:
         """Whether users cannot have seen the new release yet."""
-        return not self.switched
+        return POINT_OF_NO_RETURN not in self.begun
 
     @classmethod
-    def of(cls, lines: Iterable[Mapping[str, Any]]) -> DeployProgress:
-        """Read the progress from journal lines."""
-        ended: set[DeployStep] = set()
-        held: bool | None = None
-        begun: set[DeployStep] = set()
-        for line in lines:
-            if line["kind"] == "end":
-                ended.add(DeployStep(line["step"]))
-            elif line["kind"] == "decided":
-                held = bool(line["hold"])
-            elif line["kind"] == "begin":
-                begun.add(DeployStep(line["step"]))
-        return cls(frozenset(ended), held, DeployStep.RECORD in begun, frozenset(begun))
+    def of(cls, lines: Sequence[Mapping[str, Any]]) -> DeployProgress:
+        def steps(kind: str) -> frozenset[DeployStep]:
+            return frozenset(DeployStep(line["step"]) for line in lines if line["kind"] == kind)
+
+        held = next((bool(line["hold"]) for line in reversed(lines) if line["kind"] == "decided"), None)
+        return cls(steps("end"), held, steps("begin"))
 
     def remaining(self, steps: Sequence[DeployStep]) -> list[DeployStep]:
         """Return the remaining steps. The hold is repeated, since the proxies keep it only in memory.
@@ -238,7 +229,6 @@ def orphaned_data_refusals(label: str, active: DataLocations, new: DataLocations
 
 
 def unfinished_change_refusals(label: str, journals: Iterable[Mapping[str, Any]]) -> tuple[Refusal, ...]:
-    """Return a refusal for each unfinished change among the journal summaries."""
     return tuple(
         Refusal(describe_unfinished(item), item["change"].get("command") or f"trivet rollout status {label}")
         for item in journals

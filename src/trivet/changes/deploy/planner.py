@@ -21,9 +21,10 @@ from trivet.changes.deploy.source import CheckedProject
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.run.copies import NodeJournals
 from trivet.changes.run.journal import list_changes
+from trivet.changes.run.remote import query_reachable
 from trivet.errors import ChangeHalted, InputError
 from trivet.machines.remote import Nodes
-from trivet.model import Environment, Node
+from trivet.model import Node
 from trivet.node.specs.application import is_instance_private
 from trivet.release.build import Release
 from trivet.release.build.recipe import BY_KEY
@@ -35,45 +36,31 @@ def active_instance(node_releases: Mapping[str, Mapping[str, Any]]) -> str | Non
 
 
 class Planner:
-    def __init__(self, environment: Environment, nodes: Nodes) -> None:
-        self._environment, self._nodes = environment, nodes
+    def __init__(self, nodes: Nodes) -> None:
+        self._environment, self._nodes = nodes.environment, nodes
+        self._serving = tuple(node.name for node in self._environment.machines if node.in_service)
 
     def listed(self) -> dict[str, dict[str, Any]]:
         """Return the releases and instances of each reachable node."""
-        node_releases = {}
-        argv = ("release", "list")
-        for result in self._nodes.in_parallel(
-            lambda node: self._nodes.run_agent(node, argv), self._environment.machines
-        ):
-            if result.reached:
-                node_releases[result.node] = self._nodes.parse_response(result, argv)
+        node_releases = query_reachable(self._nodes, self._environment.machines, "release", "list")
         if not node_releases:
             raise ChangeHalted(f"no node of {self._environment.name} is reachable")
         return node_releases
 
     def refusals(self) -> tuple[Refusal, ...]:
         """Return the failed preconditions that block any deploy."""
-        refusals = list(
-            unfinished_change_refusals(self._environment.label, list_changes(NodeJournals(self._nodes).summaries()))
-        )
-        reachable = [
-            result for result in self._nodes.run_on(self._environment.nodes, ["true"], timeout=15) if result.reached
-        ]
-        if len(reachable) * 2 <= len(self._environment.nodes):
-            refusals.append(
-                Refusal(
-                    f"only {len(reachable)} of {len(self._environment.nodes)} nodes are reachable",
-                    f"trivet status {self._environment.label}",
-                )
-            )
-        return tuple(refusals)
+        label, nodes = self._environment.label, self._environment.nodes
+        refusals = unfinished_change_refusals(label, list_changes(NodeJournals(self._nodes)))
+        reachable = sum(result.reached for result in self._nodes.run_on(nodes, ["true"], timeout=15))
+        if reachable * 2 <= len(nodes):
+            refusals += (Refusal(f"only {reachable} of {len(nodes)} nodes are reachable", f"trivet status {label}"),)
+        return refusals
 
     def forward(
         self, opened: CheckedProject, release: Release, composed: DeployConfiguration, *, leave_data: bool
     ) -> DeployPlan:
         """Return the plan of a deploy."""
         node_releases = self.listed()
-        serving = tuple(node.name for node in self._environment.machines if node.in_service)
         return DeployPlan(
             kind=DEPLOY,
             environment=self._environment.name,
@@ -82,8 +69,8 @@ class Planner:
             release=release.name,
             instance=composed.instance.name,
             before=active_instance(node_releases),
-            nodes=serving,
-            hook_node=self._hook_node(node_releases).name,
+            nodes=self._serving,
+            hook_node=self._hook_node(node_releases),
             hold=opened.project.own(opened.application.name).hold,
             commit=release.commit,
             beside={
@@ -94,14 +81,14 @@ class Planner:
             refusals=(
                 *self.refusals(),
                 *outdated_agent_refusals(self._environment.label, node_releases),
-                *disk_space_refusals((release, *composed.beside), node_releases, serving),
+                *disk_space_refusals((release, *composed.beside), node_releases, self._serving),
                 *(() if leave_data else self._orphaned_data_refusals(node_releases, composed)),
             ),
             warnings=(
                 *(
-                    f"{node.name} is unreachable: it will activate the release when it returns"
-                    for node in self._environment.machines
-                    if node.in_service and node.name not in node_releases
+                    f"{name} is unreachable: it will activate the release when it returns"
+                    for name in self._serving
+                    if name not in node_releases
                 ),
                 *missing_keys(self._environment.nodes, (opened.application, *opened.beside)),
             ),
@@ -124,8 +111,8 @@ class Planner:
         active_data = DataLocations(description["application"], frozenset(databases), frozenset(mounts))
         return orphaned_data_refusals(self._environment.label, active_data, composed.data)
 
-    def _hook_node(self, node_releases: Mapping[str, Any]) -> Node:
-        return next(node for node in self._environment.nodes if node.name in node_releases)
+    def _hook_node(self, node_releases: Mapping[str, Any]) -> str:
+        return next(node.name for node in self._environment.nodes if node.name in node_releases)
 
     def back(self, instance: str) -> DeployPlan:
         """Return the plan of a rollback to the named instance, or by default to the previous one."""
@@ -149,14 +136,14 @@ class Planner:
             release=release,
             instance=target,
             before=current,
-            nodes=tuple(node.name for node in self._environment.machines if node.in_service),
-            hook_node=self._hook_node(node_releases).name,
+            nodes=self._serving,
+            hook_node=self._hook_node(node_releases),
             hold="never",
         )
 
     def _previous_instance(self, current: str | None, known: list[str]) -> str:
         """Return the previous instance, according to the journal of the last deploy."""
-        for item in list_changes(NodeJournals(self._nodes).summaries()):
+        for item in list_changes(NodeJournals(self._nodes)):
             change = item["change"]
             if change.get("kind") in (DEPLOY, ROLLBACK) and change.get("instance") == current:
                 before = change.get("before")
@@ -169,7 +156,6 @@ class Planner:
 
 
 def missing_keys(nodes: Sequence[Node], applications: Iterable[Application]) -> Iterator[str]:
-    """Yield a warning for each requested extension that lacks its key."""
     for application in applications:
         for name in application.extensions:
             key = BY_KEY.get(name.lower())

@@ -11,12 +11,7 @@ from typing import Any
 
 from trivet.changes.deploy.compose import DeployConfiguration
 from trivet.changes.deploy.hold_decision import Decision, describe_expected_hold
-from trivet.changes.deploy.plan import (
-    POINT_OF_NO_RETURN,
-    ROLLBACK,
-    DeployPlan,
-    DeployStep,
-)
+from trivet.changes.deploy.plan import POINT_OF_NO_RETURN, ROLLBACK, DeployPlan, DeployStep
 from trivet.changes.deploy.steps import DeploySteps, in_flight_error
 from trivet.changes.run.events import Noted
 from trivet.changes.run.steps import StepContext
@@ -133,7 +128,7 @@ class DeployRun:
             DeployStep.HOLD: self._hold,
             DeployStep.REST: self._steps.stop_workers,
             DeployStep.WORK: self._steps.start_workers,
-            DeployStep.HOOK: lambda: self._hook("deploy"),
+            DeployStep.HOOK: lambda: self._steps.hook(instance, "deploy", self._plan.hook_node),
             DeployStep.TAKE: lambda: self._steps.distribute_files(
                 instance, self._plan.hook_node, is_return=self._plan.kind == ROLLBACK
             ),
@@ -154,8 +149,7 @@ class DeployRun:
     def _runtime(self) -> None:
         composed = self._inputs.composed
         for warning in self._steps.runtime(composed.instance if composed else self._plan.instance):
-            self._context.journal.write("note", text=warning)
-            self._context.listener(Noted(f"W: {warning}"))
+            self._note(warning, f"W: {warning}")
 
     def _prepare(self) -> None:
         if self._inputs.composed is None:
@@ -175,8 +169,7 @@ class DeployRun:
         self._context.journal.write("decided", hold=self.held, reason=reason)
         self._context.listener(Noted(f"requests {'are' if self.held else 'are not'} held during the hook: {reason}"))
         if self.held and (text := describe_expected_hold(self._history(), plan.hold, self._table_seconds)):
-            self._context.journal.write("note", text=text)
-            self._context.listener(Noted(text))
+            self._note(text, text)
 
     @property
     def _table_seconds(self) -> float:
@@ -196,20 +189,20 @@ class DeployRun:
         if in_flight := self._steps.hold():
             raise in_flight_error(in_flight, self._plan.label)
 
-    def _hook(self, hook: str) -> None:
-        self._steps.hook(self._plan.instance, hook, self._plan.hook_node)
-
     def _release(self) -> None:
         self._steps.release()
         self._hold_ended = time.monotonic()
 
     def _post_deploy(self) -> None:
         try:
-            self._hook("post_deploy")
+            self._steps.hook(self._plan.instance, "post_deploy", self._plan.hook_node)
         except TrivetError as error:
             self.problem = error
-            self._context.journal.write("note", text=error.message)
-            self._context.listener(Noted(f"W: {error.message} (the new release is active)"))
+            self._note(error.message, f"W: {error.message} (the new release is active)")
+
+    def _note(self, recorded: str, shown: str) -> None:
+        self._context.journal.write("note", text=recorded)
+        self._context.listener(Noted(shown))
 
     def report(self, journal: Path) -> DeployReport:
         held = self._short_hold

@@ -5,19 +5,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from trivet.changes.deploy.plan import (
-    DEPLOY,
-    ROLLBACK,
-    DeployPlan,
-    DeployProgress,
-    DeployStep,
-)
+from trivet.changes.deploy.plan import DEPLOY, ROLLBACK, DeployPlan, DeployProgress, DeployStep
 from trivet.changes.deploy.run import DeployContext, DeployReport, DeployRun
 from trivet.changes.deploy.steps import DeploySteps
 from trivet.changes.rollout.cluster_state import build_cluster_state
 from trivet.changes.rollout.priorities import core_priorities
 from trivet.changes.run.copies import NodeJournals
-from trivet.changes.run.events import LeaseEvent, Listener, Noted, Progressed, RunStarted
+from trivet.changes.run.events import Listener, Noted, RunStarted, progress_logger
 from trivet.changes.run.journal import Journal, list_changes
 from trivet.changes.run.lease import Lease
 from trivet.changes.run.steps import StepContext, error_text
@@ -25,7 +19,6 @@ from trivet.changes.run.stop import StopRequest
 from trivet.errors import ChangeStopped, InputError, LeaseHeld
 from trivet.machines.remote import Nodes, observe
 from trivet.model import Environment
-from trivet.node.agent.journal import OPEN_STATES
 
 
 class DeployRunner:
@@ -37,24 +30,6 @@ class DeployRunner:
         self._environment, self._nodes = environment, nodes
         self._owner, self._listener, self._stop = owner, listener, stop
 
-    def lease(self, purpose: str, *, take_over: bool) -> Lease:
-        return Lease(
-            self._nodes,
-            self._owner,
-            purpose,
-            take_over=take_over,
-            at_once=True,
-            log=lambda text: self._listener(LeaseEvent(text)),
-        )
-
-    def open_journal(self) -> Journal | None:
-        """Return the journal of the unfinished deploy, if any."""
-        copies = NodeJournals(self._nodes)
-        for item in list_changes(copies.summaries()):
-            if item["state"] in OPEN_STATES and item["change"].get("kind") in (DEPLOY, ROLLBACK):
-                return Journal.reopen(self._environment.label, item["id"], copies)
-        return None
-
     def begin(self, lease: Lease, plan: DeployPlan, inputs: DeployContext) -> DeployReport:
         """Run a plan with a new journal."""
         if self._stop.by:
@@ -64,10 +39,7 @@ class DeployRunner:
         return self._run(lease, journal, plan, inputs, list(plan.steps), held=None)
 
     def resume(self, lease: Lease, journal: Journal) -> DeployReport:
-        plan = _read_plan(journal)
-        progress = DeployProgress.of(journal.lines)
-        journal.write("resumed", majority=True, owner=self._owner)
-        self._end_short_hold(progress)
+        plan, progress = self._reopen(journal)
         remaining = progress.remaining(plan.steps)
         if {DeployStep.SHIP, DeployStep.PREPARE} & set(remaining) and plan.kind == DEPLOY:
             # The configuration contains secrets and is not in the journal. Nothing is visible yet, so undo the deploy.
@@ -79,15 +51,12 @@ class DeployRunner:
         return self._run(lease, journal, plan, DeployContext(), remaining, held=progress.held)
 
     def revert(self, lease: Lease, journal: Journal) -> DeployReport:
-        """Revert an interrupted deploy."""
-        plan, progress = _read_plan(journal), DeployProgress.of(journal.lines)
-        journal.write("resumed", majority=True, owner=self._owner)
-        self._end_short_hold(progress)
-        if progress.may_be_undone or plan.before is None:
-            if plan.before is None and not progress.may_be_undone:
-                raise InputError("cannot roll back: this is the first release", f"trivet deploy {plan.label} --resume")
+        plan, progress = self._reopen(journal)
+        if progress.may_be_undone:
             self._undo(journal, plan, held=bool(progress.held))
             return DeployReport(plan, journal.path)
+        if plan.before is None:
+            raise InputError("cannot roll back: this is the first release", f"trivet deploy {plan.label} --resume")
         rollback_plan = replace(
             plan,
             kind=ROLLBACK,
@@ -97,7 +66,7 @@ class DeployRunner:
             before=plan.instance,
         )
         if progress.held:
-            DeploySteps(self._environment, self._nodes, self._owner, self._log).release()
+            self._steps().release()
         journal.write("rolled back", by=self._owner)
         return self.begin(lease, rollback_plan, DeployContext())
 
@@ -114,8 +83,8 @@ class DeployRunner:
         self._listener(RunStarted(journal.id, plan.purpose, plan.to_dict()))
         context = StepContext(lease, journal, self._listener, self._stop)
         with core_priorities(self._environment).lower_runner_priority():
-            steps = DeploySteps(self._environment, self._nodes, self._owner, self._log)
-            run = DeployRun(plan, inputs, context, steps, lambda: list_changes(NodeJournals(self._nodes).summaries()))
+            steps = self._steps()
+            run = DeployRun(plan, inputs, context, steps, lambda: list_changes(NodeJournals(self._nodes)))
             run.held = held
             try:
                 if not DeployProgress.of(journal.lines).ended:
@@ -147,7 +116,7 @@ class DeployRunner:
 
     def _undo(self, journal: Journal, plan: DeployPlan, *, held: bool, error: str = "undone") -> None:
         """Restore the state before the deploy. The old release has stayed active throughout."""
-        steps = DeploySteps(self._environment, self._nodes, self._owner, self._log)
+        steps = self._steps()
         if held:
             steps.release()
         steps.discard(plan.instance)
@@ -159,13 +128,13 @@ class DeployRunner:
             text = f"the deploy was undone: {plan.before or 'the previous release'} is still active"
         self._listener(Noted(text))
 
-    def _end_short_hold(self, progress: DeployProgress) -> None:
+    def _reopen(self, journal: Journal) -> tuple[DeployPlan, DeployProgress]:
+        """Take over an interrupted deploy, and end the short hold that it may have left."""
+        plan, progress = DeployPlan.from_dict(journal.plan), DeployProgress.of(journal.lines)
+        journal.write("resumed", majority=True, owner=self._owner)
         if progress.is_extending:
-            DeploySteps(self._environment, self._nodes, self._owner, self._log).release()
+            self._steps().release()
+        return plan, progress
 
-    def _log(self, node: str, text: str) -> None:
-        self._listener(Progressed(node, text))
-
-
-def _read_plan(journal: Journal) -> DeployPlan:
-    return DeployPlan.from_dict(next(line for line in journal.lines if line["kind"] == "plan")["plan"])
+    def _steps(self) -> DeploySteps:
+        return DeploySteps(self._environment, self._nodes, self._owner, progress_logger(self._listener))

@@ -8,7 +8,7 @@ import posixpath
 import shutil
 import subprocess
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -138,7 +138,6 @@ class Source:
             yield CheckedProject(tree, project, chosen, self.releases, self._beside(project, chosen, log))
 
     def _beside(self, project: Project, chosen: Application, log: LogFunction) -> tuple[Application, ...]:
-        """Return the other applications to deploy with the default one."""
         others = [item for item in project.applications if item.name != chosen.name]
         if self.releases:
             return tuple(item for item in others if item.name in self.releases)
@@ -149,13 +148,8 @@ class Source:
                 log(f"W: skipping {item.name}, which runs on {item.runtime}; {chosen.name} serves its routes")
         return tuple(item for item in others if item.runtime == SUPPORTED_RUNTIME)
 
-    @contextmanager
-    def _tree(self) -> Iterator[Tree]:
-        if not self.ref:
-            yield tree_of_directory(self.directory)
-            return
-        with tree_of_commit(self.directory, self.ref) as tree:
-            yield tree
+    def _tree(self) -> AbstractContextManager[Tree]:
+        return tree_of_commit(self.directory, self.ref) if self.ref else nullcontext(tree_of_directory(self.directory))
 
 
 @dataclass(frozen=True, slots=True)
@@ -187,7 +181,6 @@ class CheckedProject:
         return build(self.tree, application, store=release_store(), settings=settings, output=log)
 
     def keep(self, release: Release, beside: Iterable[Release] = ()) -> None:
-        """Save the project's files with its release."""
         if not self.built:
             save_project_files(self.tree, self.project, release, beside)
 

@@ -14,9 +14,12 @@ from typing import Any
 
 from trivet.changes.deploy.database import Account, accounts_script
 from trivet.changes.deploy.hold_decision import Decision, decision_from_forecast
+from trivet.changes.rollout.cluster_state import describe_problems
+from trivet.changes.run.remote import parse_or_halt
 from trivet.errors import ChangeHalted, RemoteError
-from trivet.machines.remote import Nodes, Observation, observe
+from trivet.machines.remote import Nodes, Observation, RemoteResult, observe
 from trivet.model import Environment, Node
+from trivet.node.common.wait import attempts
 from trivet.node.health.findings import State
 from trivet.node.services.application.instance import Instance
 from trivet.text import abbreviate
@@ -43,6 +46,7 @@ MAGENTO_SETTINGS = "app/etc/config.php"
 """Lists a release's modules. The mounted copy is the old release's until the deploy hook runs, so checks must use the
 built copy; otherwise a release with a new module would appear to need no migration."""
 
+Responses = dict[str, dict[str, Any]]
 LogFunction = Callable[[str, str], None]
 """Receives a progress message as (node, text)."""
 
@@ -55,25 +59,18 @@ class DeploySteps:
         self._nodes = nodes
         self._owner = owner
         self._log = log
-        self._lost: dict[str, str] = {}
+        self.lost: dict[str, str] = {}
+        """The error for each node that became unreachable."""
         self.last_observation: Observation | None = None
         """The result of the last health check."""
 
     @property
-    def lost(self) -> dict[str, str]:
-        """The error for each node that became unreachable."""
-        return dict(self._lost)
-
-    @property
     def present(self) -> list[Node]:
-        """The nodes that are in service and still reachable."""
-        serving = [node for node in self._environment.machines if node.in_service]
-        return [node for node in serving if node.name not in self._lost]
+        return [node for node in self._environment.machines if node.in_service and node.name not in self.lost]
 
     def ship(self, release: str, archive: Path, sha256: str) -> None:
         """Upload the archive to the shared volume and unpack it on every node."""
-        command = ["trivet-agent", "release", "receive", release, "--sha256", sha256]
-        self._on_one(lambda node: self._nodes.send(node, command, archive, UPLOAD_SECONDS), command)
+        self._send_to_one(archive, "release", "receive", release, "--sha256", sha256, timeout=UPLOAD_SECONDS)
         self._everywhere("release", "unpack", release, "--sha256", sha256, timeout=UNPACK_SECONDS)
 
     def runtime(self, instance: Instance | str) -> list[str]:
@@ -81,10 +78,7 @@ class DeploySteps:
         if isinstance(instance, str):
             responses = self._everywhere("release", "runtime", instance, timeout=RUNTIME_SECONDS)
         else:
-            command, description = ["trivet-agent", "release", "runtime"], json.dumps(instance.to_dict())
-            responses = self._each(
-                self.present, lambda node: self._nodes.send(node, command, description, RUNTIME_SECONDS), command[1:]
-            )
+            responses = self._send_instance(instance, "runtime", RUNTIME_SECONDS)
         for name, response in responses.items():
             if response["installed"]:
                 self._log(name, f"installed {', '.join(response['installed'])}")
@@ -94,20 +88,15 @@ class DeploySteps:
         """Create the instance's accounts and mounts, and start it next to the active one on every node."""
         if accounts:
             command = ["mariadb", "--batch", "--delimiter=//"]
-            self._on_one(lambda node: self._nodes.send(node, command, accounts_script(accounts)), command, agent=False)
-        description = json.dumps(instance.to_dict())
-        argv = ["trivet-agent", "release", "mounts"]
-        self._on_one(lambda node: self._nodes.send(node, argv, description), argv)
-        argv = ["trivet-agent", "release", "prepare"]
-        responses = self._each(
-            self.present, lambda node: self._nodes.send(node, argv, description, PREPARE_SECONDS), argv[1:]
-        )
-        self._check_pages(responses, health_page=None)
+            result = self._on_one(lambda node: self._nodes.send(node, command, accounts_script(accounts)))
+            if result and result.code != 0:
+                raise ChangeHalted(f"{result.node}: mariadb: {result.error or result.output}")
+        self._send_to_one(json.dumps(instance.to_dict()), "release", "mounts")
+        self._check_pages(self._send_instance(instance, "prepare", PREPARE_SECONDS), health_page=None)
 
     def configure_solr(self, cores: Mapping[str, Any]) -> None:
         """Create or reload Solr cores. A core that Solr rejects keeps its old configuration."""
-        argv = ["trivet-agent", "solr", "configure"]
-        self._on_one(lambda node: self._nodes.send(node, argv, json.dumps(cores), UNPACK_SECONDS), argv)
+        self._send_to_one(json.dumps(cores), "solr", "configure", timeout=UNPACK_SECONDS)
 
     def restore(self, instance: str) -> None:
         """Start an earlier instance next to the active one on every node."""
@@ -205,43 +194,37 @@ class DeploySteps:
         return in_flight
 
     def _hold_proxies(self, timeout: float) -> int:
-        argv = ("proxy", "hold", "web", "--wait", str(timeout))
-        responses = self._each(self._proxies, lambda node: self._nodes.run_agent(node, argv, timeout + 30), argv)
+        responses = self._agents(self._proxies, "proxy", "hold", "web", "--wait", str(timeout), timeout=timeout + 30)
         return sum(int(response["in_flight"]) for response in responses.values())
 
     def _release_proxies(self) -> None:
-        argv = ("proxy", "release", "web")
-        self._each(self._proxies, lambda node: self._nodes.run_agent(node, argv), argv)
+        self._agents(self._proxies, "proxy", "release", "web")
 
     @property
     def _proxies(self) -> list[Node]:
-        return [node for node in self._environment.nodes if node.name not in self._lost]
+        return [node for node in self._environment.nodes if node.name not in self.lost]
 
     def stop_workers(self) -> None:
         """Pause crons, and stop running crons and workers on every node."""
-        argv = ("cron", "pause", "--owner", self._owner, "--expires", str(FLAG_EXPIRES_SECONDS))
-        self._on_one(lambda node: self._nodes.run_agent(node, argv), argv)
+        self._one_agent("cron", "pause", "--owner", self._owner, "--expires", str(FLAG_EXPIRES_SECONDS))
         self._everywhere("release", "rest", timeout=SWITCH_SECONDS)
 
     def start_workers(self) -> None:
         """Start the active instance's workers and resume crons."""
         self._everywhere("release", "work", timeout=SWITCH_SECONDS)
-        argv = ("cron", "resume")
-        self._on_one(lambda node: self._nodes.run_agent(node, argv), argv)
+        self._one_agent("cron", "resume")
 
     def release(self) -> None:
-        """Release the held requests."""
         self._release_proxies()
-        self._each(self.present, lambda node: self._nodes.run_agent(node, ("withdraw",)), ("withdraw",))
+        self._everywhere("withdraw")
 
     def announce(self) -> None:
         """Flag every node as being deployed, so that health checks attribute failing pages to the deploy."""
-        argv = ("announce", "--owner", self._owner, "--expires", str(FLAG_EXPIRES_SECONDS))
-        self._each(self.present, lambda node: self._nodes.run_agent(node, argv), argv)
+        self._everywhere("announce", "--owner", self._owner, "--expires", str(FLAG_EXPIRES_SECONDS))
 
-    def hook(self, instance: str, hook: str, name: str) -> float:
-        """Run a hook on a node and return its duration in seconds. Raise ChangeHalted if it fails."""
-        return float(self._run_streaming(name, "hook", instance, hook)["seconds"])
+    def hook(self, instance: str, hook: str, name: str) -> None:
+        """Run a hook on a node. Raise ChangeHalted if it fails."""
+        self._run_streaming(name, "hook", instance, hook)
 
     def _run_streaming(self, name: str, *own: str) -> dict[str, Any]:
         """Run a ``release`` subcommand that executes application code, log its output live, and return its response."""
@@ -259,17 +242,13 @@ class DeploySteps:
         This fails if that node is lost, since only it has the files.
 
         Args:
-            is_rollback: the instance was active before, and is reactivated without a hook.
+            is_return: the instance was active before, and is reactivated without a hook.
         """
         self._run_agent(name, "release", "take", instance, *(["--return"] if is_return else []), timeout=UNPACK_SECONDS)
 
     def _run_agent(self, name: str, *words: str, timeout: float) -> dict[str, Any]:
         """Run an agent command that must run on this particular node. Raise ChangeHalted if it fails."""
-        result = self._nodes.run_agent(self._environment.node(name), words, timeout)
-        try:
-            return self._nodes.parse_response(result, words)
-        except RemoteError as error:
-            raise ChangeHalted(error.message) from error
+        return parse_or_halt(self._nodes, self._nodes.run_agent(self._environment.node(name), words, timeout), words)
 
     def warm(self, instance: str) -> None:
         """Reload the instance's settings, and halt unless its warm-up pages work on every node."""
@@ -278,8 +257,7 @@ class DeploySteps:
 
     def record(self, instance: str) -> None:
         """Record the instance as active, so that nodes use it when they return."""
-        argv = ("release", "record", instance)
-        self._on_one(lambda node: self._nodes.run_agent(node, argv), argv)
+        self._one_agent("release", "record", instance)
 
     def switch(self, instance: str, *, at_once: bool) -> None:
         """Switch traffic to the instance on every node.
@@ -292,8 +270,7 @@ class DeploySteps:
             self._everywhere(*argv, timeout=SWITCH_SECONDS)
             return
         for node in self.present:
-            responses = self._each([node], lambda target: self._nodes.run_agent(target, argv, SWITCH_SECONDS), argv)
-            if responses:
+            if self._agents([node], *argv, timeout=SWITCH_SECONDS):
                 self._log(node.name, f"serving {instance}")
 
     def retire(self, instance: str) -> None:
@@ -311,14 +288,14 @@ class DeploySteps:
 
     def check_health(self) -> None:
         """Wait until the participating nodes are healthy, then check that they serve pages."""
-        deadline = time.monotonic() + HEALTHY_SECONDS
-        while problems := self._health_problems():
-            if time.monotonic() > deadline:
-                raise ChangeHalted(
-                    f"environment still unhealthy after {HEALTHY_SECONDS:.0f} s: {'; '.join(problems[:3])}",
-                    f"trivet status {self._environment.label}",
-                )
-            time.sleep(POLL_SECONDS)
+        for _ in attempts(HEALTHY_SECONDS, POLL_SECONDS):
+            if not (problems := self._health_problems()):
+                break
+        else:
+            raise ChangeHalted(
+                f"environment still unhealthy after {HEALTHY_SECONDS:.0f} s: {'; '.join(problems[:3])}",
+                f"trivet status {self._environment.label}",
+            )
         if problems := self.request_pages():
             raise ChangeHalted(
                 f"the nodes are healthy, but pages are failing: {'; '.join(problems[:3])}",
@@ -350,20 +327,28 @@ class DeploySteps:
     def _health_problems(self) -> list[str]:
         """Describe current problems. A lost node degrades every cluster, so then only the web tier counts."""
         self.last_observation = observe(self._nodes)
-        counted = [
+        return describe_problems(
             item
             for item in self.last_observation.verdict.findings
-            if item.node not in self._lost and (not self._lost or item.service in WEB_TIER_SERVICES)
-        ]
-        unhealthy = [item for item in counted if item.state in (State.BROKEN, State.UNKNOWN)]
-        return [f"{item.node or 'cluster'}: {item.service}: {item.reason}" for item in unhealthy]
+            if item.state in (State.BROKEN, State.UNKNOWN)
+            and item.node not in self.lost
+            and (not self.lost or item.service in WEB_TIER_SERVICES)
+        )
 
-    def _everywhere(self, *words: str, timeout: float) -> dict[str, dict[str, Any]]:
-        return self._each(self.present, lambda node: self._nodes.run_agent(node, words, timeout), words)
+    def _everywhere(self, *words: str, timeout: float = 30.0) -> Responses:
+        return self._agents(self.present, *words, timeout=timeout)
+
+    def _agents(self, nodes: Iterable[Node], *words: str, timeout: float = 30.0) -> Responses:
+        return self._each(nodes, lambda node: self._nodes.run_agent(node, words, timeout), words)
+
+    def _send_instance(self, instance: Instance, subcommand: str, timeout: float) -> Responses:
+        """Run a ``release`` subcommand on every node, with the instance as its input."""
+        argv, description = ["trivet-agent", "release", subcommand], json.dumps(instance.to_dict())
+        return self._each(self.present, lambda node: self._nodes.send(node, argv, description, timeout), argv[1:])
 
     def _each(
-        self, nodes: Iterable[Node], run_on_node: Callable[[Node], Any], argv: Sequence[str]
-    ) -> dict[str, dict[str, Any]]:
+        self, nodes: Iterable[Node], run_on_node: Callable[[Node], RemoteResult], argv: Sequence[str]
+    ) -> Responses:
         """Return the agents' responses by node, and skip unreachable nodes from now on.
 
         Raises:
@@ -371,39 +356,36 @@ class DeploySteps:
         """
         responses = {}
         for result in self._nodes.in_parallel(run_on_node, nodes):
-            if not result.reached:
+            if result.reached:
+                responses[result.node] = parse_or_halt(self._nodes, result, argv)
+            else:
                 self._mark_lost(result.node, result.error)
-                continue
-            try:
-                responses[result.node] = self._nodes.parse_response(result, argv)
-            except RemoteError as error:
-                raise ChangeHalted(error.message) from error
         return responses
 
     def _mark_lost(self, name: str, reason: str) -> None:
-        self._lost[name] = reason
+        self.lost[name] = reason
         self._log(name, f"unreachable ({reason}): continuing the deploy without it")
-        remaining = [node for node in self._environment.nodes if node.name not in self._lost]
-        if len(remaining) * 2 <= len(self._environment.nodes):
-            raise ChangeHalted(f"no majority of the nodes remains; unreachable: {', '.join(self._lost)}")
+        if len(self._proxies) * 2 <= len(self._environment.nodes):
+            raise ChangeHalted(f"no majority of the nodes remains; unreachable: {', '.join(self.lost)}")
 
-    def _on_one(self, run_on_node: Callable[[Node], Any], argv: Sequence[str], *, agent: bool = True) -> None:
-        """Run a command on the first reachable service node. Raise ChangeHalted if it fails."""
+    def _one_agent(self, *words: str) -> None:
+        if result := self._on_one(lambda node: self._nodes.run_agent(node, words)):
+            parse_or_halt(self._nodes, result, words)
+
+    def _send_to_one(self, source: Path | str, *words: str, timeout: float = 60.0) -> None:
+        argv = ["trivet-agent", *words]
+        if result := self._on_one(lambda node: self._nodes.send(node, argv, source, timeout)):
+            parse_or_halt(self._nodes, result, argv)
+
+    def _on_one(self, run_on_node: Callable[[Node], RemoteResult]) -> RemoteResult | None:
+        """Run a command on the first reachable service node."""
         for node in [item for item in self.present if item in self._environment.nodes]:
-            result = run_on_node(node)
-            if not result.reached:
-                self._mark_lost(node.name, result.error)
-                continue
-            if result.code != 0 and not agent:
-                raise ChangeHalted(f"{node.name}: {argv[0]}: {result.error or result.output}")
-            try:
-                if agent:
-                    self._nodes.parse_response(result, argv)
-            except RemoteError as error:
-                raise ChangeHalted(error.message) from error
-            return
+            if (result := run_on_node(node)).reached:
+                return result
+            self._mark_lost(node.name, result.error)
+        return None
 
-    def _check_pages(self, responses: dict[str, dict[str, Any]], health_page: str | None) -> None:
+    def _check_pages(self, responses: Responses, health_page: str | None) -> None:
         """Log the warm-up results, and raise ChangeHalted at the first page that :func:`page_problem` rejects."""
         for name, response in responses.items():
             for page in response["warmed"]:

@@ -7,7 +7,7 @@ All kinds share the steps that take a node out of service and bring it back. The
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from enum import StrEnum
 from typing import Any
 
@@ -65,8 +65,7 @@ class Kind(StrEnum):
 
 
 def is_rolling(change: Mapping[str, Any]) -> bool:
-    """Return whether a change from a journal is a rollout."""
-    return change.get("kind") in [kind.value for kind in Kind]
+    return change.get("kind") in list(Kind)
 
 
 @dataclass(frozen=True, slots=True)
@@ -165,16 +164,7 @@ class Change:
 
     def to_dict(self) -> dict[str, Any]:
         """Return the change as JSON data."""
-        return {
-            "kind": self.kind.value,
-            "nodes": list(self.nodes),
-            "size": self.size,
-            "size_before": self.size_before,
-            "reboot": self.reboot,
-            "rolls_back": self.rolls_back,
-            "release": self.release,
-            "summary": self.purpose,
-        }
+        return {**asdict(self), "kind": self.kind.value, "nodes": list(self.nodes), "summary": self.purpose}
 
     @classmethod
     def from_dict(cls, data: Mapping[str, Any]) -> Change:

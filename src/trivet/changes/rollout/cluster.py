@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager
 from types import TracebackType
 from typing import Protocol
@@ -12,6 +12,7 @@ from trivet.changes.rollout.agents import foreign_agents
 from trivet.changes.rollout.change import Change, Step
 from trivet.changes.rollout.cluster_state import ClusterState, build_cluster_state
 from trivet.changes.rollout.priorities import core_priorities
+from trivet.changes.rollout.service_hooks import LogFunction
 from trivet.changes.rollout.status_cache import STAGGER_SECONDS, StatusCache
 from trivet.changes.rollout.steps import NodeSteps
 from trivet.changes.rollout.tables import table_warnings
@@ -24,8 +25,6 @@ from trivet.machines.providers import provider_for
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Size
 from trivet.node.specs.debian import RELEASES
-
-LogFunction = Callable[[str], None]
 
 AGENT_COMMANDS = (
     "collect",
@@ -45,8 +44,6 @@ AGENT_COMMANDS = (
 
 
 class Steps(Protocol):
-    """The steps of one node."""
-
     def apply(self, step: Step) -> None:
         """Run one step to completion. Steps are idempotent."""
 
@@ -61,12 +58,10 @@ class Cluster(Protocol):
     """The three nodes that a rollout changes."""
 
     @property
-    def environment(self) -> Environment:
-        """The environment as the inventory defines it."""
+    def environment(self) -> Environment: ...
 
     @property
-    def journals(self) -> JournalCopies:
-        """The nodes' copies of the journals."""
+    def journals(self) -> JournalCopies: ...
 
     def view(self, recent: bool = False) -> ClusterState:
         """Return the current state. With ``recent``, a health check from the last few seconds may be reused."""
@@ -86,20 +81,19 @@ class Cluster(Protocol):
     def check_upgrade(self, nodes: tuple[str, ...], release: str) -> None:
         """Raise TrivetError if apt cannot upgrade one of the nodes to a Debian release. Changes nothing."""
 
-    def steps(self, node: str, change: Change, owner: str, log: LogFunction) -> Steps:
-        """Return the steps of one node for a change."""
+    def steps(self, node: str, change: Change, owner: str, log: LogFunction) -> Steps: ...
 
     def attended(self) -> AbstractContextManager[None]:
         """Keep agent sessions open, and give the nodes CPU priority if they share cores with the runner."""
 
-    def lease(self, owner: str, purpose: str, take_over: bool, log: LogFunction) -> AbstractContextManager[HeldLease]:
-        """Return the environment's lease."""
+    def lease(
+        self, owner: str, purpose: str, take_over: bool, log: LogFunction
+    ) -> AbstractContextManager[HeldLease]: ...
 
     def lease_holder(self) -> str | None:
         """Describe the lease holder, or return None if the lease is free."""
 
-    def table_warnings(self) -> tuple[str, ...]:
-        """Return warnings about tables that Galera does not replicate consistently."""
+    def table_warnings(self) -> tuple[str, ...]: ...
 
     def foreign_agents(self) -> tuple[str, ...]:
         """Return the nodes whose agent differs from the controller's."""
@@ -112,8 +106,9 @@ class LiveCluster:
     """Implements :class:`Cluster` with SSH, Ansible and the provider. Closes its connections on exit."""
 
     def __init__(self, environment: Environment) -> None:
-        self._environment = environment
+        self.environment = environment
         self._nodes = Nodes(environment)
+        self.journals = NodeJournals(self._nodes)
         self._status_cache = StatusCache(self._nodes)
         self._priorities = core_priorities(environment)
 
@@ -126,45 +121,37 @@ class LiveCluster:
     ) -> None:
         self._nodes.__exit__(kind, error, trace)
 
-    @property
-    def environment(self) -> Environment:
-        return self._environment
-
-    @property
-    def journals(self) -> NodeJournals:
-        return NodeJournals(self._nodes)
-
     def view(self, recent: bool = False) -> ClusterState:
         return build_cluster_state(
-            self._environment, self._status_cache.recent() if recent else self._status_cache.look()
+            self.environment, self._status_cache.recent() if recent else self._status_cache.look()
         )
 
     def target(self, size: str) -> Size:
-        return provider_for(self._environment).target(size)
+        return provider_for(self.environment).target(size)
 
     def check(self, nodes: tuple[str, ...], size: str = "") -> None:
-        check_secrets(self._environment)
+        check_secrets(self.environment)
         for name in nodes:
-            provider_for(self._environment).check(self._environment.node(name), size)
+            provider_for(self.environment).check(self.environment.node(name), size)
 
     def check_new(self, nodes: tuple[str, ...]) -> None:
         for name in nodes:
-            address = self._environment.node(name).address
-            provider_for(self._environment).check_create(name, self._environment.size, address)
+            address = self.environment.node(name).address
+            provider_for(self.environment).check_create(name, self.environment.size, address)
 
     def check_packages(self) -> None:
-        raise_on_blocking_problems(examine(self._nodes, rules=(check_packages,)), self._environment.label)
+        raise_on_blocking_problems(examine(self._nodes, rules=(check_packages,)), self.environment.label)
 
     def check_upgrade(self, nodes: tuple[str, ...], release: str) -> None:
         variables = {"rotation_release": release, "rotation_version": RELEASES[release].version}
-        run_playbook(self._environment, "rotation/check_upgrade.yml", variables=variables, limit=nodes)
+        run_playbook(self.environment, "rotation/check_upgrade.yml", variables=variables, limit=nodes)
 
     def steps(self, node: str, change: Change, owner: str, log: LogFunction) -> NodeSteps:
         return NodeSteps(
-            self._environment,
+            self.environment,
             self._nodes,
             self._status_cache,
-            self._environment.node(node),
+            self.environment.node(node),
             change,
             owner,
             log,
@@ -176,7 +163,7 @@ class LiveCluster:
         # A rollout sends about forty queries per node, and each agent start costs at least 0.1 s of CPU time.
         with (
             self._priorities.lower_runner_priority(),
-            self._nodes.sessions(self._environment.proxies, *AGENT_COMMANDS, pause_seconds=STAGGER_SECONDS),
+            self._nodes.sessions(self.environment.proxies, *AGENT_COMMANDS, pause_seconds=STAGGER_SECONDS),
         ):
             yield
 
@@ -193,4 +180,4 @@ class LiveCluster:
         return foreign_agents(self._nodes)
 
     def record(self, variable: str, value: str) -> bool:
-        return provider_for(self._environment).record(variable, value)
+        return provider_for(self.environment).record(variable, value)

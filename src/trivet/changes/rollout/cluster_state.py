@@ -3,11 +3,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from trivet.changes.rollout.plan import Roles
+from trivet.changes.rollout.plan import PlannedNode, Roles, order_nodes
 from trivet.machines.remote import Observation
 from trivet.model import Environment
 from trivet.node.health.facts import RESTART, NodeFacts, Unreachable
@@ -63,20 +63,19 @@ class ClusterState:
     without_search: frozenset[str] = frozenset()
     php_packages: frozenset[str] = frozenset()
 
-    @property
-    def state(self) -> State:
-        return self.verdict.state
+    def order(self, names: Collection[str]) -> tuple[PlannedNode, ...]:
+        """Return these nodes in the order in which to update them."""
+        return order_nodes({name: roles for name, roles in self.roles.items() if name in names})
 
-    def blocking(self, drained: str | None = None) -> list[str]:
-        """Return the problems that block a rollout, ignoring those caused by the drain of node ``drained``."""
-        return blocking_problems(self.verdict, drained)
+    def blocking(self, replaced: str | None = None) -> list[str]:
+        """Return the problems that block a rollout. A node to be ``replaced`` may be their cause, so is exempt."""
+        return self.not_serving(but=replaced) if replaced else blocking_problems(self.verdict, drained=None)
 
     def not_serving(self, but: str) -> list[str]:
         """Return why nodes other than ``but`` are out of service."""
         return [f"{name}: {why}" for name, why in self.out_of_service.items() if name != but]
 
     def stop_blockers(self, name: str) -> list[str]:
-        """Return the reasons why the node's services must not be stopped."""
         # A single search engine has no quorum. If this node's engine is already down, stopping it loses nothing.
         is_gone = name in self.without_search | self.unreachable
         missing_search = () if is_gone else self.without_search - self.out_of_service.keys()
@@ -91,16 +90,20 @@ class ClusterState:
             for item in self.verdict.findings
             if item.state is not State.HEALTHY or item.is_note
         ]
-        return {"when": when, "state": self.state.value, "findings": findings, "nodes": dict(self.machines)}
+        return {"when": when, "state": self.verdict.state.value, "findings": findings, "nodes": dict(self.machines)}
+
+
+def describe_problems(findings: Iterable[Finding]) -> list[str]:
+    return [
+        f"{item.node or 'cluster'}: {item.service}: {item.reason}"
+        for item in findings
+        if item.state is not State.HEALTHY
+    ]
 
 
 def blocking_problems(report: HealthReport, drained: str | None) -> list[str]:
     """Return the problems that block a rollout, ignoring those caused by the drain of node ``drained``."""
-    return [
-        f"{finding.node or 'cluster'}: {finding.service}: {finding.reason}"
-        for finding in report.findings
-        if finding.state is not State.HEALTHY and not (finding.by_drain and finding.node == drained)
-    ]
+    return describe_problems(item for item in report.findings if not (item.by_drain and item.node == drained))
 
 
 def exclude_services(report: HealthReport, services: Collection[str], node: str) -> HealthReport:
@@ -110,12 +113,7 @@ def exclude_services(report: HealthReport, services: Collection[str], node: str)
 
 
 def node_problems(report: HealthReport, node: str) -> list[str]:
-    """Return the node's own problems, ignoring those caused by its drain."""
-    return [
-        f"{finding.node}: {finding.service}: {finding.reason}"
-        for finding in report.findings
-        if finding.node == node and finding.state is not State.HEALTHY and not finding.by_drain
-    ]
+    return describe_problems(item for item in report.findings if item.node == node and not item.by_drain)
 
 
 def broken_on_other_nodes(report: HealthReport, node: str) -> list[Finding]:
@@ -124,24 +122,26 @@ def broken_on_other_nodes(report: HealthReport, node: str) -> list[Finding]:
 
 def build_cluster_state(environment: Environment, observation: Observation) -> ClusterState:
     reachable = {name: facts for name, facts in observation.facts.items() if not isinstance(facts, Unreachable)}
-    unreachable = {name: facts.reason for name, facts in observation.facts.items() if isinstance(facts, Unreachable)}
-    out_of_service = {name: f"is unreachable ({reason})" for name, reason in unreachable.items()}
-    for name, facts in reachable.items():
-        if reason := _why_out_of_service(facts):
-            out_of_service[name] = reason
     order = [node.name for node in environment.nodes]
     consuming = {facts.address for facts in reachable.values() if facts.of(ApplicationFacts).consumers}
     return ClusterState(
         verdict=observation.verdict,
         roles=_roles(environment, observation),
-        out_of_service={name: out_of_service[name] for name in order if name in out_of_service},
-        unreachable=frozenset(unreachable),
+        out_of_service={
+            name: reason
+            for name in order
+            if name in observation.facts and (reason := _why_out_of_service(observation.facts[name]))
+        },
+        unreachable=frozenset(observation.facts.keys() - reachable.keys()),
         session_mib={
             name: session.used_memory // 2**20
             for name, facts in reachable.items()
             if (session := facts.of(RedisFacts).instances.get("session")) is not None
         },
-        pending={name: _pending_restarts(facts) for name, facts in reachable.items()},
+        pending={
+            name: tuple(item.service for item in facts.host.pending if item.kind == RESTART)
+            for name, facts in reachable.items()
+        },
         kept={
             name: clients
             for name, facts in reachable.items()
@@ -175,10 +175,6 @@ def debian_releases(observation: Observation) -> dict[str, str]:
     }
 
 
-def _pending_restarts(facts: NodeFacts) -> tuple[str, ...]:
-    return tuple(item.service for item in facts.host.pending if item.kind == RESTART)
-
-
 def _blocking_clients(environment: Environment, facts: NodeFacts, consuming: Collection[str]) -> tuple[str, ...]:
     """Describe the database clients that changing the node would disconnect.
 
@@ -193,8 +189,10 @@ def _blocking_clients(environment: Environment, facts: NodeFacts, consuming: Col
     )
 
 
-def _why_out_of_service(facts: NodeFacts) -> str:
+def _why_out_of_service(facts: NodeFacts | Unreachable) -> str:
     """Return why a node cannot serve traffic, or an empty string. This is narrower than being unhealthy."""
+    if isinstance(facts, Unreachable):
+        return f"is unreachable ({facts.reason})"
     if facts.drained("web") is not None:
         return "is drained"
     page, haproxy = facts.of(WebFacts).direct, facts.of(GatewayFacts).haproxy
@@ -246,18 +244,15 @@ def _identity_mismatches(environment: Environment, name: str, facts: NodeFacts) 
 
 
 def _machine_details(facts: NodeFacts) -> dict[str, Any]:
+    versions = {
+        "MariaDB": facts.of(DatabaseFacts).version,
+        "HAProxy": facts.of(ProxiesFacts).version,
+        "search": facts.of(SearchFacts).version,
+        "kernel": facts.host.kernel,
+    }
     return {
         "address": facts.address,
         "vcpus": facts.host.vcpus,
         "memory_mib": facts.host.memory_mib,
-        "versions": {
-            name: version
-            for name, version in {
-                "MariaDB": facts.of(DatabaseFacts).version,
-                "HAProxy": facts.of(ProxiesFacts).version,
-                "search": facts.of(SearchFacts).version,
-                "kernel": facts.host.kernel,
-            }.items()
-            if version
-        },
+        "versions": {name: version for name, version in versions.items() if version},
     }

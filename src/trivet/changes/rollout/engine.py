@@ -8,7 +8,7 @@ fresh health check, and a node is stopped only after checking again that all oth
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -20,17 +20,15 @@ from trivet.changes.rollout.cluster import Cluster, Steps
 from trivet.changes.rollout.cluster_state import ClusterState
 from trivet.changes.rollout.plan import (
     Plan,
-    PlannedNode,
     Refusal,
     balancer_step_descriptions,
     describe_unfinished,
     expected_seconds,
-    order_nodes,
 )
 from trivet.changes.rollout.progress import Progress
-from trivet.changes.rollout.service_hooks import clients_text
-from trivet.changes.rollout.upgrade import check_upgrade
-from trivet.changes.run.events import Listener, Noted, Progressed, Replanned
+from trivet.changes.rollout.service_hooks import Upgrade, clients_text
+from trivet.changes.rollout.steps import enabled_hooks
+from trivet.changes.run.events import Listener, Noted, Replanned, progress_logger
 from trivet.changes.run.journal import Journal, StepTime, list_changes
 from trivet.changes.run.lease import HeldLease
 from trivet.changes.run.steps import StepContext
@@ -39,6 +37,7 @@ from trivet.errors import ChangeHalted, ChangeStopped, InputError, LeaseHeld, Tr
 from trivet.model import Environment, labels
 from trivet.model.size import SIZES, SMALLEST_NODE_MIB, matches_size, session_memory_mib, size_named
 from trivet.node.agent.journal import OPEN_STATES
+from trivet.node.common.wait import attempts
 from trivet.node.specs.debian import RELEASES
 
 # On a busy machine, collecting facts can time out briefly.
@@ -76,8 +75,8 @@ class Planner:
                 f"{self._environment.size}: a rollback would restore size {actual_size}"
             )
             change = replace(change, size_before=actual_size)
-        history = list_changes(self._cluster.journals.summaries())
-        refusals = self._refusals(change, view, history)
+        history = list_changes(self._cluster.journals)
+        refusals = list(self._refusals(change, view, history))
         if change.kind is Kind.UPGRADE:
             upgrade_issues = list(check_upgrade(self._environment, change.release, view.releases, view.php_packages))
             refusals += [item for item in upgrade_issues if isinstance(item, Refusal)]
@@ -85,11 +84,10 @@ class Planner:
         if balancer := self._environment.balancer:
             wait_seconds = 2 * balancer.checks.notice_seconds * len(change.nodes)
             warnings.append(f"waiting for the balancer's health checks adds at least {wait_seconds} s")
-        roles = {name: view.roles[name] for name in view.roles if name in change.nodes}
         return Plan(
             self._environment.name,
             change,
-            order_nodes(roles),
+            view.order(change.nodes),
             expected_seconds(item for item in history if item["change"].get("kind") == change.kind.value),
             tuple(refusals),
             tuple(warnings),
@@ -110,67 +108,47 @@ class Planner:
                     return name if name != self._environment.size else None
         return None
 
-    def _refusals(self, change: Change, view: ClusterState, history: list[dict[str, Any]]) -> list[Refusal]:
-        label = self._environment.label
-        refusals = []
+    def _refusals(self, change: Change, view: ClusterState, history: list[dict[str, Any]]) -> Iterator[Refusal]:
+        environment, label = self._environment, self._environment.label
         # Unfinished scaling does not block a rollout by itself: replacing a node must remain possible.
-        unfinished = [item for item in history if item["state"] in OPEN_STATES and is_rolling(item["change"])]
-        if unfinished:
-            refusals.append(
-                Refusal(
-                    describe_unfinished(unfinished[0]),
-                    f"trivet rollout status {label}; then resume or abort, or roll a resize back",
-                )
+        if unfinished := [item for item in history if item["state"] in OPEN_STATES and is_rolling(item["change"])]:
+            yield Refusal(
+                describe_unfinished(unfinished[0]),
+                f"trivet rollout status {label}; then resume or abort, or roll a resize back",
             )
         if view.strangers:
-            refusals.append(
-                Refusal(
-                    f"the inventory changes a cluster-wide setting: {'; '.join(view.strangers[:MAX_REASONS_SHOWN])}; a "
-                    "rollout cannot apply this, because the other nodes would reject the first restarted node",
-                    "restore the old value in the inventory, or create a second environment and migrate to it",
+            yield Refusal(
+                f"the inventory changes a cluster-wide setting: {'; '.join(view.strangers[:MAX_REASONS_SHOWN])}; a "
+                "rollout cannot apply this, because the other nodes would reject the first restarted node",
+                "restore the old value in the inventory, or create a second environment and migrate to it",
+            )
+        replaced = change.nodes[0] if change.kind is Kind.REPLACE else None
+        if mismatched := [name for name in self._cluster.foreign_agents() if name != replaced]:
+            yield Refusal(
+                f"the agent on {' and '.join(mismatched)} is from a different Trivet version than the controller",
+                f"trivet converge {label}",
+            )
+        if reasons := view.blocking(replaced):
+            yield Refusal(
+                f"{environment.name} is not healthy, so no node can be taken out of service: "
+                f"{'; '.join(reasons[:MAX_REASONS_SHOWN])}",
+                f"trivet status {label}",
+            )
+        # These database clients have long-running locks or transactions.
+        for name, clients in view.kept.items():
+            if name in change.nodes:
+                yield Refusal(
+                    f"changing {name} would disconnect {clients_text(clients)}",
+                    f"kill them (ssh {environment.node(name).address} mariadb-admin kill NUMBER) or wait, then retry",
                 )
-            )
-        # The node being replaced may be what makes the environment unhealthy.
-        replaced_node = change.nodes[0] if change.kind is Kind.REPLACE else None
-        if mismatched := [name for name in self._cluster.foreign_agents() if name != replaced_node]:
-            refusals.append(
-                Refusal(
-                    f"the agent on {' and '.join(mismatched)} is from a different Trivet version than the controller",
-                    f"trivet converge {label}",
-                )
-            )
-        reasons = view.not_serving(but=replaced_node) if replaced_node else view.blocking()
-        if reasons:
-            refusals.append(
-                Refusal(
-                    f"{self._environment.name} is not healthy, so no node can be taken out of service: "
-                    f"{'; '.join(reasons[:MAX_REASONS_SHOWN])}",
-                    f"trivet status {label}",
-                )
-            )
-        return refusals + self._client_refusals(change, view) + self._memory_refusals(change, view)
-
-    def _client_refusals(self, change: Change, view: ClusterState) -> list[Refusal]:
-        """Refuse to change nodes whose database has clients with long-running locks or transactions."""
-        return [
-            Refusal(
-                f"changing {name} would disconnect {clients_text(clients)}",
-                f"kill them (ssh {self._environment.node(name).address} mariadb-admin kill NUMBER) or wait, then retry",
-            )
-            for name, clients in view.kept.items()
-            if name in change.nodes
-        ]
-
-    def _memory_refusals(self, change: Change, view: ClusterState) -> list[Refusal]:
-        if change.kind is not Kind.RESIZE:
-            return []
-        # Sessions are never evicted, so the existing ones must fit into the new memory limit.
-        limit_mib = session_memory_mib(self._cluster.target(change.size).memory_mib)
-        return [
-            Refusal(f"size {change.size} allows {limit_mib} MiB for sessions, but they use {used} MiB on {name}")
-            for name, used in view.session_mib.items()
-            if used > limit_mib
-        ]
+        if change.kind is Kind.RESIZE:
+            # Sessions are never evicted, so the existing ones must fit into the new memory limit.
+            limit_mib = session_memory_mib(self._cluster.target(change.size).memory_mib)
+            for name, used in view.session_mib.items():
+                if used > limit_mib:
+                    yield Refusal(
+                        f"size {change.size} allows {limit_mib} MiB for sessions, but they use {used} MiB on {name}"
+                    )
 
 
 def check_input(cluster: Cluster, change: Change) -> None:
@@ -215,6 +193,32 @@ def _check_names(environment: Environment, names: tuple[str, ...]) -> None:
             raise InputError(f"{name} is listed twice")
 
 
+def check_upgrade(
+    environment: Environment, release: str, releases: Mapping[str, str], php_packages: frozenset[str] = frozenset()
+) -> Iterator[Refusal | str]:
+    """Yield the failed preconditions of a rolling upgrade as refusals, and warnings as strings.
+
+    Args:
+        releases: codename of each node's Debian release.
+        php_packages: packages that the retained application releases need.
+    """
+    order = list(RELEASES)
+    if newer := [name for name, current in releases.items() if order.index(current) > order.index(release)]:
+        yield Refusal(f"{' and '.join(newer)} {'have' if len(newer) > 1 else 'has'} a newer Debian than {release}")
+        return
+    if environment.web_nodes:
+        yield Refusal(
+            f"web nodes cannot be upgraded in place: {' and '.join(node.name for node in environment.web_nodes)} "
+            "would keep the old Debian release",
+            f"trivet web scale-in {environment.label} --web {len(environment.web_nodes)}, "
+            "and trivet web scale-out afterwards",
+        )
+    before = RELEASES[min(releases.values(), key=order.index, default=release)]
+    for hooks in enabled_hooks(environment).values():
+        yield from hooks.judge_upgrade(Upgrade(environment, before, RELEASES[release], php_packages))
+    yield "an upgrade cannot be rolled back: make sure that you have a verified backup"
+
+
 def wait_until_settled(
     cluster: Cluster, enough: Callable[[ClusterState], bool] = lambda view: False, recent: bool = False
 ) -> ClusterState:
@@ -224,14 +228,13 @@ def wait_until_settled(
         enough: return as soon as this accepts the state.
         recent: allow a cached health check for the first poll.
     """
-    deadline = time.monotonic() + SETTLE_SECONDS
-    while True:
+    for _ in attempts(SETTLE_SECONDS, POLL_SECONDS):
         view = cluster.view(recent)
         recent = False
         problems = view.verdict.problems
-        if not problems or not all(item.may_pass for item in problems) or enough(view) or time.monotonic() > deadline:
-            return view
-        time.sleep(POLL_SECONDS)
+        if not problems or not all(item.may_pass for item in problems) or enough(view):
+            break
+    return view
 
 
 class Engine:
@@ -258,6 +261,7 @@ class Engine:
         self._journal = journal
         self._owner = owner
         self._listener = listener
+        self._log = progress_logger(listener)
         self._stop = stop
         self._change = plan.change
         self.report = RotationReport(plan, journal.path, lines=journal.lines)
@@ -272,50 +276,42 @@ class Engine:
         remaining = list(remaining)
         with self.halting():
             if current is not None:
-                self.update_node(current[0], current[1])
+                self.update_node(*current)
                 remaining.remove(current[0])
             while remaining:
                 self._check_stop_request(None)
                 name = self._next_node(remaining)
                 self.update_node(name, Step.HAND_OVER)
                 remaining.remove(name)
-            if self._change.setting:
-                self._record(*self._change.setting)
+            if (setting := self._change.setting) and not self._cluster.record(*setting):
+                self._listener(Noted(f"now set {setting[0]}: {setting[1]} in {self._environment.inventory}"))
             self._journal.write("snapshot", **self._cluster.view(recent=True).to_line("after"))
         self.report.seconds = time.monotonic() - started
         self._journal.write("done", seconds=round(self.report.seconds, 1))
 
-    def _record(self, variable: str, value: str) -> None:
-        if not self._cluster.record(variable, value):
-            self._listener(Noted(f"now set {variable}: {value} in {self._environment.inventory}"))
-
     def halting(self) -> AbstractContextManager[None]:
-        """Record the rollout as halted if the block raises."""
         return self._context.halting(lambda: list(Progress.of(self._journal.lines).remaining))
 
     def _next_node(self, remaining: list[str]) -> str:
         """Choose the next node from the current roles, which move as nodes are updated. Halt if unhealthy."""
         # The plan or the previous node just ran a full health check, and another one runs before the stop step.
         view = wait_until_settled(self._cluster, recent=True)
-        # The node being replaced may be what makes the environment unhealthy.
-        replaced = self._change.kind is Kind.REPLACE
-        reasons = view.not_serving(but=remaining[0]) if replaced else view.blocking()
-        if reasons:
+        if reasons := view.blocking(remaining[0] if self._change.kind is Kind.REPLACE else None):
             raise ChangeHalted(
                 f"{self._environment.name} is no longer healthy: {'; '.join(reasons[:MAX_REASONS_SHOWN])}",
                 self._then_resume(f"trivet status {self._environment.label}"),
             )
-        order = order_nodes({name: view.roles[name] for name in view.roles if name in remaining})
-        planned = [node.name for node in self.report.plan.nodes if node.name in remaining]
-        if order[0].name != planned[0]:
-            reason = f"updating {order[0].name} before {planned[0]}, which now {_reason(order, planned[0])}"
+        order = view.order(remaining)
+        planned = next(node.name for node in self.report.plan.nodes if node.name in remaining)
+        if order[0].name != planned:
+            roles = next(node.reason for node in order if node.name == planned)
+            reason = f"updating {order[0].name} before {planned}, which now {roles}"
             self._journal.write("replanned", reason=reason)
             self._listener(Replanned(reason))
         return order[0].name
 
     def update_node(self, name: str, first: Step) -> None:
-        """Run one node's steps, starting at ``first``."""
-        steps = self._cluster.steps(name, self._change, self._owner, lambda text: self._log(name, text))
+        steps = self._cluster.steps(name, self._change, self._owner, partial(self._log, name))
         sequence = self._change.steps
         for step in sequence[sequence.index(first) :]:
             self._begin(steps, name, step)
@@ -330,7 +326,6 @@ class Engine:
             self.report.times.append(StepTime(name, step.value, seconds))
 
     def _begin(self, steps: Steps, name: str, step: Step) -> None:
-        """Check a step's preconditions, then record its start."""
         try:
             self._context.check_lease(step.value, node=name)
             self._check_stop_request(name)
@@ -371,7 +366,11 @@ class Engine:
     def _handle_failure(self, steps: Steps, name: str, step: Step) -> str:
         """Undo the drain if the node is untouched, and describe the state that the node is left in."""
         if self._is_touched(name):
-            return self._record_touched_failure(name, step)
+            if step in (Step.UNDRAIN, Step.SOAK):
+                self._journal.write("left in use", node=name, step=step.value)
+                return "the node is back in service" if step is Step.SOAK else "the node may be back in service"
+            self._journal.write("left drained", node=name)
+            return "the node stays drained"
         if Progress.of(self._journal.lines).current != name:
             return "nothing was changed"
         try:
@@ -384,13 +383,6 @@ class Engine:
             return "the drain could not be undone"
         self._journal.write("drain undone", node=name)
         return "the drain was undone, nothing was changed"
-
-    def _record_touched_failure(self, name: str, step: Step) -> str:
-        if step in (Step.UNDRAIN, Step.SOAK):
-            self._journal.write("left in use", node=name, step=step.value)
-            return "the node is back in service" if step is Step.SOAK else "the node may be back in service"
-        self._journal.write("left drained", node=name)
-        return "the node stays drained"
 
     def _halt_error(self, error: TrivetError, name: str, step: Step, outcome: str) -> TrivetError:
         error_type = type(error) if isinstance(error, ChangeStopped | LeaseHeld) else ChangeHalted
@@ -407,17 +399,3 @@ class Engine:
         """Append the ways to finish the halted rollout to a next command."""
         alternative = "rollback" if self._change.kind is Kind.RESIZE else "abort"
         return f"{command}; then trivet rollout resume {self._environment.label}, or {alternative}"
-
-    def _log(self, name: str, text: str) -> None:
-        self._listener(Progressed(name, text))
-
-
-def current_step(progress: Progress, view: ClusterState) -> tuple[str, Step] | None:
-    """Return the node and step at which an interrupted rollout resumes, or None if it was between nodes."""
-    if progress.current is None:
-        return None
-    return progress.current, progress.resume_at(serves=progress.current not in view.out_of_service)
-
-
-def _reason(order: Iterable[PlannedNode], name: str) -> str:
-    return next(node.reason for node in order if node.name == name)

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 import statistics
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
@@ -63,6 +63,10 @@ class Refusal:
     next_command: str | None = None
 
 
+def refusal_data(refusals: Iterable[Refusal]) -> list[dict[str, str | None]]:
+    return [{"reason": item.reason, "next": item.next_command} for item in refusals]
+
+
 def describe_unfinished(journal: Mapping[str, Any]) -> str:
     """Describe an unfinished change, given its journal summary, as the reason for a refusal."""
     summary = journal["change"].get("summary", "change")
@@ -70,11 +74,8 @@ def describe_unfinished(journal: Mapping[str, Any]) -> str:
 
 
 class HasRefusals(Protocol):
-    """A plan that can have failed preconditions."""
-
     @property
-    def refusals(self) -> tuple[Refusal, ...]:
-        """The failed preconditions."""
+    def refusals(self) -> tuple[Refusal, ...]: ...
 
 
 @dataclass(frozen=True, slots=True)
@@ -150,13 +151,12 @@ class Plan:
                 for step in self.steps
             ],
             "expected_seconds": self.seconds,
-            "refusals": [{"reason": item.reason, "next": item.next_command} for item in self.refusals],
+            "refusals": refusal_data(self.refusals),
             "warnings": list(self.warnings),
         }
 
 
 def balancer_step_descriptions(balancer: Balancer | None) -> dict[Step, str]:
-    """Return the descriptions of the steps that differ behind a load balancer."""
     if balancer is None:
         return {}
     notice, quiet = balancer.checks.notice_seconds, balancer.checks.quiet_seconds
@@ -172,15 +172,13 @@ def order_nodes(roles: Mapping[str, Roles]) -> tuple[PlannedNode, ...]:
 
     Ties keep the order of ``roles``, which is the inventory order.
     """
-    positions = {name: position for position, name in enumerate(roles)}
-    names: Sequence[str] = sorted(roles, key=lambda name: (len(roles[name].reasons()), positions[name]))
+    names = sorted(roles, key=lambda name: len(roles[name].reasons()))
     return tuple(
         PlannedNode(name, ", ".join(roles[name].reasons()) or "holds no role", _actions(roles[name])) for name in names
     )
 
 
 def _actions(roles: Roles) -> tuple[str, ...]:
-    """Describe what will happen to each service of a node."""
     database = "switches the writer over, then leaves" if roles.writer else "leaves"
     instances = " and ".join(roles.redis_primaries)
     redis = f"switches the {instances} primary over through Sentinel, then stops" if instances else "stops as a replica"

@@ -4,24 +4,9 @@
 from __future__ import annotations
 
 from contextlib import AbstractContextManager, nullcontext
-from typing import Protocol
 
 from trivet.machines.lab import LabPriorities
 from trivet.model import Environment
-
-
-class CorePriorities(Protocol):
-    def lower_runner_priority(self) -> AbstractContextManager[None]:
-        """Give the nodes priority over the runner."""
-
-    def normal_runner_priority(self) -> AbstractContextManager[None]:
-        """Restore the runner's priority, for use while client connections are held."""
-
-    def lower_node_priority(self, node: str) -> None:
-        """Give the other nodes priority over a node that is out of service."""
-
-    def restore_node_priority(self, node: str) -> None:
-        """Restore the priority of a node that returns to service."""
 
 
 class DedicatedCores:
@@ -31,6 +16,7 @@ class DedicatedCores:
         return nullcontext()
 
     def normal_runner_priority(self) -> AbstractContextManager[None]:
+        """For use while client connections are held."""
         return nullcontext()
 
     def lower_node_priority(self, node: str) -> None:
@@ -38,6 +24,9 @@ class DedicatedCores:
 
     def restore_node_priority(self, node: str) -> None:
         pass
+
+
+CorePriorities = LabPriorities | DedicatedCores
 
 
 def core_priorities(environment: Environment) -> CorePriorities:

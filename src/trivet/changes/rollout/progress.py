@@ -93,9 +93,7 @@ class Progress:
 
     def abort_at(self, serves: bool) -> Step:
         """Return the step from which an abort brings the current, touched node back into service."""
-        if serves and self.step in (Step.UNDRAIN, Step.SOAK):
-            return Step.UNDRAIN
-        return Step.START
+        return Step.UNDRAIN if serves and self.step in (Step.UNDRAIN, Step.SOAK) else Step.START
 
 
 def progress_of(change: Mapping[str, Any], lines: Sequence[Mapping[str, Any]]) -> dict[str, Any]:

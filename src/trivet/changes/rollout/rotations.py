@@ -4,19 +4,32 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, ExitStack, contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
 from types import TracebackType
 from typing import Any
 
 from trivet.changes.report import ReportFiles
 from trivet.changes.rollout.change import Change, Step, is_rolling
-from trivet.changes.rollout.cluster import Cluster, LiveCluster
+from trivet.changes.rollout.cluster import Cluster, LiveCluster, Steps
 from trivet.changes.rollout.cluster_state import ClusterState
-from trivet.changes.rollout.engine import Engine, Planner, RotationReport, check_input, current_step
+from trivet.changes.rollout.engine import Engine, Planner, RotationReport, check_input
 from trivet.changes.rollout.plan import HasRefusals, Plan, PlannedNode, balancer_step_descriptions
 from trivet.changes.rollout.progress import Progress, progress_of
-from trivet.changes.run.events import LeaseEvent, Listener, Progressed, Replanned, RunStarted, ignore_event
-from trivet.changes.run.journal import Journal, list_changes, reconcile_journals, unclosed_rolled_back
+from trivet.changes.run.events import (
+    Listener,
+    Progressed,
+    Replanned,
+    RunStarted,
+    ignore_event,
+    lease_logger,
+)
+from trivet.changes.run.journal import (
+    Journal,
+    list_changes,
+    reconcile_journals,
+    unclosed_rolled_back,
+    unfinished_changes,
+)
 from trivet.changes.run.lease import HeldLease, run_owner
 from trivet.changes.run.report import write_journal_report
 from trivet.changes.run.stop import StopRequest
@@ -80,13 +93,8 @@ class Rotations:
         other._open = self._open
         return other
 
-    @contextmanager
-    def _opened(self) -> Iterator[Cluster]:
-        if self._open is not None:
-            yield self._open
-            return
-        with self._connect(self._environment) as cluster:
-            yield cluster
+    def _opened(self) -> AbstractContextManager[Cluster]:
+        return self._connect(self._environment) if self._open is None else nullcontext(self._open)
 
     def plan(self, change: Change) -> Plan:
         """Return the plan of a change, including any failed preconditions. Changes nothing.
@@ -119,8 +127,7 @@ class Rotations:
                 raise_if_refused(plan)
                 with self._lease(cluster, change.purpose) as lease:
                     # Another change may have completed between planning and acquiring the lease.
-                    plan = self._checked_plan(cluster, change, plan)
-                    return self._begin(cluster, lease, plan)
+                    return self._begin(cluster, lease, self._checked_plan(cluster, change, plan))
 
     def resume(self) -> RotationReport:
         """Resume the interrupted rollout from where its journal ends.
@@ -128,11 +135,11 @@ class Rotations:
         Raises:
             TrivetError: there is none, its runner is still alive, or it halts again.
         """
-        with self._take_over("resume") as (cluster, lease, journal):
-            progress = Progress.of(journal.lines)
+        with self._take_over("resume") as (cluster, lease, journal, progress):
             view = cluster.view()
-            current = current_step(progress, view)
-            engine = self._reopen(cluster, lease, journal, progress)
+            name = progress.current
+            current = None if name is None else (name, progress.resume_at(serves=name not in view.out_of_service))
+            engine = self._reopen(cluster, lease, journal)
             engine.run(list(progress.remaining), current)
             if progress.change.rolls_back:
                 self._close(cluster, progress.change.rolls_back, "rolled back")
@@ -146,11 +153,10 @@ class Rotations:
         Raises:
             TrivetError: there is none, its runner is still alive, or the node does not recover.
         """
-        with self._take_over("abort") as (cluster, lease, journal):
-            progress = Progress.of(journal.lines)
-            engine = self._reopen(cluster, lease, journal, progress)
+        with self._take_over("abort") as (cluster, lease, journal, progress):
+            engine = self._reopen(cluster, lease, journal)
             if progress.current is not None:
-                self._bring_back(cluster, engine, progress, cluster.view())
+                self._bring_back(cluster, engine, progress, progress.current)
             journal.write("snapshot", **cluster.view().to_line("after"))
             journal.write("aborted", by=self._owner, finished=list(progress.finished))
             if progress.change.rolls_back:
@@ -163,11 +169,10 @@ class Rotations:
         Raises:
             TrivetError: there is none, it is not a resize, or the rollback halts.
         """
-        with self._take_over("roll back") as (cluster, lease, journal):
-            progress = Progress.of(journal.lines)
+        with self._take_over("roll back") as (cluster, lease, journal, progress):
             change = progress.change.rolled_back(journal.id, progress.touched)
             if progress.current is not None and not progress.current_touched:
-                cluster.steps(progress.current, change, self._owner, self._node_logger(progress.current)).undo_drain()
+                self._steps(cluster, progress.current, change).undo_drain()
             if not change.nodes:
                 journal.write("rolled back", by=self._owner)
                 return RotationReport(self._read_plan(journal), journal.path, lines=journal.lines)
@@ -186,13 +191,13 @@ class Rotations:
         The keys are those of ``trivet-agent journal list``, plus finished, current, step, remaining, held_by and lines.
         """
         with self._opened() as cluster:
-            summaries = list_changes(cluster.journals.summaries())
+            summaries = list_changes(cluster.journals)
             if not summaries:
                 return {}
             # Other kinds of change are reported too, but an unfinished rollout takes precedence.
             unfinished = [item for item in summaries if item["state"] in OPEN_STATES]
             chosen = min(unfinished or summaries[:1], key=lambda item: not is_rolling(item["change"]))
-            journal = Journal.reopen(self._environment.label, chosen["id"], cluster.journals)
+            journal = self._journal(cluster, chosen["id"])
             return {
                 **chosen,
                 **progress_of(chosen["change"], journal.lines),
@@ -208,7 +213,7 @@ class Rotations:
     def history(self) -> list[dict[str, Any]]:
         """Return summaries of all changes recorded on the nodes, newest first."""
         with self._opened() as cluster:
-            return list_changes(cluster.journals.summaries())
+            return list_changes(cluster.journals)
 
     def behind(self, release: str) -> tuple[str, ...]:
         """Return the names of the nodes that do not run this Debian release yet."""
@@ -232,13 +237,13 @@ class Rotations:
             TrivetError: there is no such journal, or the files cannot be written.
         """
         with self._opened() as cluster:
-            known = [item["id"] for item in list_changes(cluster.journals.summaries())]
+            known = [item["id"] for item in list_changes(cluster.journals)]
             if not known or (journal and journal not in known):
                 raise InputError(
                     f"{self._environment.name} has no journal {journal}".rstrip(),
                     f"trivet rollout history {self._environment.label}",
                 )
-            reopened = Journal.reopen(self._environment.label, journal or known[0], cluster.journals)
+            reopened = self._journal(cluster, journal or known[0])
             return write_journal_report(self._environment.label, reopened.id)
 
     def request_stop(self) -> str:
@@ -276,19 +281,20 @@ class Rotations:
         start_point = {"current": {"node": current[0], "step": current[1].value}} if current else {}
         journal.write("plan", majority=True, owner=self._owner, plan=plan.to_dict(), **start_point)
         journal.write("snapshot", **cluster.view(recent=True).to_line("before"))
-        self._listener(RunStarted(journal.id, plan.change.purpose, plan.to_dict()))
-        engine = Engine(cluster, lease, journal, plan, self._owner, self._listener, self._stop)
+        engine = self._start(cluster, lease, journal, plan)
         engine.run([node.name for node in plan.nodes], current)
         return engine.report
 
-    def _reopen(self, cluster: Cluster, lease: HeldLease, journal: Journal, progress: Progress) -> Engine:
+    def _reopen(self, cluster: Cluster, lease: HeldLease, journal: Journal) -> Engine:
         journal.write("resumed", majority=True, owner=self._owner)
-        plan = self._read_plan(journal)
+        return self._start(cluster, lease, journal, self._read_plan(journal))
+
+    def _start(self, cluster: Cluster, lease: HeldLease, journal: Journal, plan: Plan) -> Engine:
         self._listener(RunStarted(journal.id, plan.change.purpose, plan.to_dict()))
         return Engine(cluster, lease, journal, plan, self._owner, self._listener, self._stop)
 
     def _read_plan(self, journal: Journal) -> Plan:
-        plan = next(line for line in journal.lines if line["kind"] == "plan")["plan"]
+        plan = journal.plan
         return Plan(
             plan["environment"],
             Change.from_dict(plan["change"]),
@@ -298,7 +304,7 @@ class Rotations:
         )
 
     @contextmanager
-    def _take_over(self, action: str) -> Iterator[tuple[Cluster, HeldLease, Journal]]:
+    def _take_over(self, action: str) -> Iterator[tuple[Cluster, HeldLease, Journal, Progress]]:
         """Take over the lease of the interrupted rollout and reopen its journal."""
         with self._opened() as cluster, cluster.attended():
             chosen = self._unfinished_rollout(cluster)
@@ -308,10 +314,10 @@ class Rotations:
                 # Read again under the lease, in case another operator resumed it in the meantime.
                 chosen = self._unfinished_rollout(cluster)
                 cluster.check(Change.from_dict(chosen["change"]).needs_machines)
-                yield cluster, lease, Journal.reopen(self._environment.label, chosen["id"], cluster.journals)
+                journal = self._journal(cluster, chosen["id"])
+                yield cluster, lease, journal, Progress.of(journal.lines)
 
     def _unfinished_rollout(self, cluster: Cluster) -> dict[str, Any]:
-        """Return the summary of the unfinished rollout, or raise InputError."""
         unfinished = self._unfinished_changes(cluster)
         for item in unfinished:
             if is_rolling(item["change"]):
@@ -324,7 +330,7 @@ class Rotations:
 
     def _unfinished_changes(self, cluster: Cluster) -> list[dict[str, Any]]:
         """Return the unfinished changes, newest first. Raise InputError if there are none."""
-        unfinished = [item for item in list_changes(cluster.journals.summaries()) if item["state"] in OPEN_STATES]
+        unfinished = unfinished_changes(cluster.journals)
         if not unfinished:
             raise InputError(
                 f"{self._environment.name} has no interrupted change",
@@ -334,7 +340,10 @@ class Rotations:
 
     def _close(self, cluster: Cluster, journal: str, kind: str) -> None:
         """Append the final line to another journal."""
-        Journal.reopen(self._environment.label, journal, cluster.journals).write(kind, by=self._owner)
+        self._journal(cluster, journal).write(kind, by=self._owner)
+
+    def _journal(self, cluster: Cluster, id: str) -> Journal:
+        return Journal.reopen(self._environment.label, id, cluster.journals)
 
     def _rollback_start(self, progress: Progress, view: ClusterState) -> tuple[str, Step] | None:
         """Return where the current node's rollback starts. Switchover and drain are skipped if it is out of service."""
@@ -344,10 +353,9 @@ class Rotations:
             return progress.current, Step.HAND_OVER
         return progress.current, Step.RESIZE if progress.current in view.unreachable else Step.STOP
 
-    def _bring_back(self, cluster: Cluster, engine: Engine, progress: Progress, view: ClusterState) -> None:
-        name = progress.current
-        assert name is not None
-        steps = cluster.steps(name, progress.change, self._owner, self._node_logger(name))
+    def _bring_back(self, cluster: Cluster, engine: Engine, progress: Progress, name: str) -> None:
+        view = cluster.view()
+        steps = self._steps(cluster, name, progress.change)
         if not progress.current_touched:
             steps.undo_drain()
             return
@@ -363,7 +371,7 @@ class Rotations:
             engine.update_node(name, progress.abort_at(serves=name not in view.out_of_service))
 
     def _lease(self, cluster: Cluster, purpose: str, take_over: bool = False) -> AbstractContextManager[HeldLease]:
-        return cluster.lease(self._owner, purpose, take_over, lambda text: self._listener(LeaseEvent(text)))
+        return cluster.lease(self._owner, purpose, take_over, lease_logger(self._listener))
 
-    def _node_logger(self, name: str) -> Callable[[str], None]:
-        return lambda text: self._listener(Progressed(name, text))
+    def _steps(self, cluster: Cluster, name: str, change: Change) -> Steps:
+        return cluster.steps(name, change, self._owner, lambda text: self._listener(Progressed(name, text)))

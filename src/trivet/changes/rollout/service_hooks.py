@@ -96,14 +96,19 @@ class NodeContext:
         self.owner = owner
         self.tell = tell
         self.others = [other for other in environment.nodes if other.name != node.name]
+        self.status_command = f"trivet status {environment.label}"
         self._priorities = priorities
-
-    @property
-    def status_command(self) -> str:
-        return f"trivet status {self.environment.label}"
 
     def agent(self, *arguments: str, timeout: float = 30.0) -> dict[str, Any]:
         return self.nodes.agent(self.node, *arguments, timeout=timeout)
+
+    def try_agent(self, prefix: str, *arguments: str, timeout: float) -> dict[str, Any] | None:
+        """Like :meth:`agent`, but log a failure after ``prefix`` and return None."""
+        try:
+            return self.agent(*arguments, timeout=timeout)
+        except RemoteError as error:
+            self.tell(f"{prefix}: {error.message}")
+            return None
 
     def every_agent(self, *arguments: str, timeout: float = 30.0) -> dict[str, dict[str, Any]]:
         """Run an agent command on every node that has an HAProxy, including web nodes."""
@@ -135,15 +140,12 @@ class NodeContext:
         Raises:
             ChangeHalted: a client would be disrupted, or every attempt found connections in flight.
         """
-        for attempts_left in reversed(range(SWITCHOVER_ATTEMPTS)):
-            newest = self.wait_for_idle_clients(clients)
+        for _ in range(SWITCHOVER_ATTEMPTS - 1):
             try:
-                return switch_over(newest)
+                return switch_over(self.wait_for_idle_clients(clients))
             except ConnectionsInFlight as halted:
-                if not attempts_left:
-                    raise
                 self.tell(f"{halted.message}; nothing was changed, retrying")
-        raise AssertionError("the last try returns or raises")
+        return switch_over(self.wait_for_idle_clients(clients))
 
     def wait_for_idle_clients(self, clients: ClientCommands) -> int:
         """Wait until every client has disconnected or been idle outside a transaction.
@@ -234,7 +236,6 @@ class NodeContext:
         return sum(int(response["in_flight"]) for response in responses.values())
 
     def _clients_suffix(self, clients: ClientCommands) -> str:
-        """Return a message suffix that lists the connected clients, or an empty string."""
         try:
             connected = self.agent(*clients.watch(0))["present"]
         except RemoteError:
@@ -243,7 +244,6 @@ class NodeContext:
 
 
 def clients_text(descriptions: Sequence[str]) -> str:
-    """Join the first few client descriptions for use in a message."""
     return abbreviate(descriptions, "; ")
 
 

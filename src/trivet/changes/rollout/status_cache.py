@@ -31,7 +31,6 @@ class StatusCache:
         return observation
 
     def recent(self) -> Observation:
-        """Return the cached health check if it is recent enough, or run a new one."""
         if self._last is not None and time.monotonic() - self._started < RECENT_SECONDS:
             return self._last
         return self.look()

@@ -37,14 +37,16 @@ from trivet.changes.rollout.service_hooks import (
 )
 from trivet.changes.rollout.services.gateway import GatewayMove
 from trivet.changes.rollout.status_cache import StatusCache
+from trivet.changes.run.remote import log_roles
 from trivet.errors import ChangeHalted, RemoteError
-from trivet.machines.ansible import PlaybookEvent, run_playbook
+from trivet.machines.ansible import run_playbook
 from trivet.machines.doctor import Machine, collect_facts
 from trivet.machines.providers import Provider, provider_for
 from trivet.machines.providers.reachable import wait_for_ssh
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
 from trivet.model.size import matches_size
+from trivet.node.common.wait import attempts
 from trivet.node.health.findings import State
 from trivet.node.services.parts import parts
 from trivet.node.specs.debian import RELEASES
@@ -69,21 +71,26 @@ STEPS_WITHOUT_SESSION = (Step.RESIZE, Step.PATCH, Step.UPGRADE, Step.REBOOT, Ste
 SERVICE_HOOKS = parts("hooks", ServiceHooks, "trivet.changes.rollout.services.{folder}")
 
 
+def enabled_hooks(environment: Environment) -> dict[str, ServiceHooks]:
+    absent = {*SERVICES} - {*enabled_services(environment.terms)}
+    return {service: hooks for service, hooks in SERVICE_HOOKS.items() if service not in absent}
+
+
 class Timeouts:
     """Timeouts for a health wait: long while services are busy, short while they are broken."""
 
-    def __init__(self, log: LogFunction) -> None:
-        self._log = log
+    def __init__(self, context: NodeContext) -> None:
+        self._context = context
         self._since = time.monotonic()
         self._broken_since: float | None = None
         self._last = ""
 
-    def record_failure(self, reason: str, broken: bool, what: str, next_command: str) -> None:
+    def record_failure(self, reason: str, broken: bool, what: str) -> None:
         """Record a failed health check, log its reason if it is new, and raise ChangeHalted after the timeout."""
-        now = time.monotonic()
+        now, next_command = time.monotonic(), self._context.status_command
         if reason != self._last:
             self._last = reason
-            self._log(f"waiting: {reason}")
+            self._context.tell(f"waiting: {reason}")
         self._broken_since = (self._broken_since or now) if broken else None
         if self._broken_since is not None and now - self._broken_since > BROKEN_TIMEOUT_SECONDS:
             raise ChangeHalted(f"{what} and has been broken for {BROKEN_TIMEOUT_SECONDS:.0f} s: {reason}", next_command)
@@ -119,8 +126,7 @@ class NodeSteps:
         self._owner = owner
         self._log = log
         self._context = NodeContext(environment, nodes, node, owner, log, self._priorities)
-        absent = {*SERVICES} - {*enabled_services(environment.terms)}
-        self._hooks = {service: hooks for service, hooks in SERVICE_HOOKS.items() if service not in absent}
+        self._hooks = enabled_hooks(environment)
         balancer = environment.balancer
         self._has_configured = False
         self._gateway = BalancerMembership(nodes, balancer, log) if balancer else GatewayMove(nodes, owner, log)
@@ -142,7 +148,7 @@ class NodeSteps:
         {
             Step.HAND_OVER: self.hand_over,
             Step.DRAIN: self.drain,
-            Step.GATEWAY: self.move_gateways_away,
+            Step.GATEWAY: lambda: self._gateway.leave(self._node),
             Step.STOP: self.stop,
             Step.RESIZE: self.resize,
             Step.PATCH: self.patch,
@@ -203,10 +209,6 @@ class NodeSteps:
         """Set or renew the drain flag, so that it does not expire during a slow step."""
         self._nodes.agent(self._node, "drain", "all", "--owner", self._owner, "--expires", str(DRAIN_EXPIRES_SECONDS))
 
-    def move_gateways_away(self) -> None:
-        """Move the node's gateway addresses away, or wait for it to leave the load balancer."""
-        self._gateway.leave(self._node)
-
     def stop(self) -> None:
         """Stop the node's services once it no longer forwards traffic."""
         self._gateway.settle(self._node)
@@ -218,8 +220,7 @@ class NodeSteps:
         self._power_off()
         self._log(f"resizing to size {self._change.size}")
         self._provider.resize(self._node, self._change.size)
-        self._log("starting the machine")
-        self._provider.start(self._node)
+        self.power_on()
         self._check_size()
 
     def reboot(self) -> None:
@@ -236,7 +237,6 @@ class NodeSteps:
         self._provider.start(self._node)
 
     def patch(self) -> None:
-        """Upgrade the node's packages, and reboot if one of them requires it."""
         self._playbook("rotation/patch.yml")
         machine = collect_facts(self._nodes, self._node)
         if isinstance(machine, Machine) and machine.needs_reboot:
@@ -248,7 +248,6 @@ class NodeSteps:
         self.reboot()
 
     def replace(self) -> None:
-        """Delete the machine, create a new one with the same name and address, and set it up."""
         if self._is_new_machine():
             self._log("keeping the machine: it is already the new one and has not been set up yet")
         else:
@@ -285,9 +284,9 @@ class NodeSteps:
         """Halt unless the machine has the requested CPUs and memory, allowing for what the kernel reserves."""
         target = self._provider.target(self._change.size)
         query = ["sh", "-c", "nproc; awk '/MemTotal/ {print int($2 / 1024)}' /proc/meminfo"]
-        deadline = time.monotonic() + BOOT_SECONDS
-        while not (result := self._nodes.run(self._node, query)).reached and time.monotonic() < deadline:
-            time.sleep(POLL_SECONDS)
+        for _ in attempts(BOOT_SECONDS, POLL_SECONDS):
+            if (result := self._nodes.run(self._node, query)).reached:
+                break
         fields = result.output.split()
         if result.code != 0 or len(fields) != 2:
             raise ChangeHalted(f"{self._node.name} did not report its CPUs and memory: {result.error or result.output}")
@@ -313,7 +312,7 @@ class NodeSteps:
         """
         # Remove forwarding rules left by an interrupted run, which the health check would report.
         self._gateway.settle(self._node)
-        timeouts = Timeouts(self._log)
+        timeouts = Timeouts(self._context)
         caught_up_at = 0.0
         full_check = True
         while True:
@@ -326,28 +325,21 @@ class NodeSteps:
             report = exclude_services(
                 self._health_report(None if full_check else self._node), LATE_SERVICES, self._node.name
             )
-            problems = self._readiness_problems(report)
+            lost = broken_on_other_nodes(report, self._node.name)
+            problems = node_problems(report, self._node.name) if lost else blocking_problems(report, self._node.name)
             if not problems and full_check:
-                if lost := broken_on_other_nodes(report, self._node.name):
+                if lost:
                     self._log(f"{lost[0].node} is broken: returning this node to service immediately")
                 return
             full_check = not problems
             if problems:
                 # Failures on the drained node itself are reported as busy ("softened").
                 broken = any(item.state is State.BROKEN or item.softened for item in report.findings)
-                timeouts.record_failure(
-                    problems[0], broken, f"{self._node.name} is not healthy", self._context.status_command
-                )
+                timeouts.record_failure(problems[0], broken, f"{self._node.name} is not healthy")
                 time.sleep(POLL_SECONDS)
 
     def _health_report(self, heal_from: Node | None = None) -> HealthReport:
         return self._status_cache.look(heal_from).verdict
-
-    def _readiness_problems(self, report: HealthReport) -> list[str]:
-        """Return the problems that keep the node out of service. If another node is broken, only its own count."""
-        if broken_on_other_nodes(report, self._node.name):
-            return node_problems(report, self._node.name)
-        return blocking_problems(report, drained=self._node.name)
 
     def bring_back(self) -> None:
         """Undrain all but the late-starting services, and wait until the node receives traffic."""
@@ -371,7 +363,6 @@ class NodeSteps:
             self._nodes.agent(self._node, "undrain", service)
 
     def _restore_gateway(self) -> None:
-        """Move the node's gateway address back, unless a node is unreachable."""
         try:
             self._gateway.come_home(self._node)
         except RemoteError as error:
@@ -415,7 +406,7 @@ class NodeSteps:
         )
         healthy_since = checked_at if is_healthy else None
         self._finish_return()
-        timeouts = Timeouts(self._log)
+        timeouts = Timeouts(self._context)
         while True:
             checked_at = time.monotonic()
             # The last health check is a full one.
@@ -425,8 +416,7 @@ class NodeSteps:
             if problems:
                 healthy_since = None
                 broken = report.state is State.BROKEN
-                what = f"{self._environment.name} is still unhealthy"
-                timeouts.record_failure(problems[0], broken, what, self._context.status_command)
+                timeouts.record_failure(problems[0], broken, f"{self._environment.name} is still unhealthy")
             elif is_last:
                 return
             else:
@@ -440,7 +430,6 @@ class NodeSteps:
             time.sleep(seconds_left if seconds_left < 2 * POLL_SECONDS else POLL_SECONDS)
 
     def undo_drain(self) -> None:
-
         # Remove forwarding rules first: their target may have died in the meantime.
         self._gateway.settle(self._node)
         for hooks in self._hooks_of(UNDO_SERVICES):
@@ -448,19 +437,11 @@ class NodeSteps:
         self.undrain()
 
     def _playbook(self, playbook: str, **variables: object) -> None:
-        role = ""
-
-        def listen(event: PlaybookEvent) -> None:
-            nonlocal role
-            if event.role and event.role != role:
-                role = event.role
-                self._log(role)
-
         run_playbook(
             self._environment,
             playbook,
             variables=variables,
             limit=[self._node.name],
-            listener=listen,
+            listener=log_roles(self._log),
             interruptible=False,
         )

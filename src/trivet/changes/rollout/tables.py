@@ -9,7 +9,6 @@ tables used the MEMORY engine until 2.4.1.
 from __future__ import annotations
 
 from trivet.machines.remote import Nodes
-from trivet.model import Node
 from trivet.text import abbreviate
 
 SYSTEM_SCHEMAS = ("mysql", "sys", "information_schema", "performance_schema")
@@ -26,16 +25,19 @@ QUERY = (
 def table_warnings(nodes: Nodes) -> tuple[str, ...]:
     """Return the warnings from the first node that responds, or none if no node does."""
     for node in nodes.environment.nodes:
-        rows = _query_tables(nodes, node)
-        if rows is not None:
-            return format_warnings(rows)
+        result = nodes.run(
+            node, ["mariadb", "--no-defaults", "--batch", "--skip-column-names", "-e", QUERY], timeout=20
+        )
+        if result.code == 0:
+            rows = (line.split("\t") for line in result.output.splitlines())
+            return _format_warnings([row for row in rows if len(row) == 4])
     return ()
 
 
-def format_warnings(rows: list[tuple[str, str, str, int]]) -> tuple[str, ...]:
+def _format_warnings(rows: list[list[str]]) -> tuple[str, ...]:
     """Return one warning per kind of problem. Each row has the schema, table, engine and number of primary keys."""
     non_innodb = [f"{schema}.{table} ({engine})" for schema, table, engine, _ in rows if engine != "InnoDB"]
-    keyless = [f"{schema}.{table}" for schema, table, engine, keys in rows if engine == "InnoDB" and not keys]
+    keyless = [f"{schema}.{table}" for schema, table, engine, keys in rows if engine == "InnoDB" and not int(keys)]
     warnings = []
     if non_innodb:
         warnings.append(f"Galera does not replicate these non-InnoDB tables: {abbreviate(non_innodb)}")
@@ -44,11 +46,3 @@ def format_warnings(rows: list[tuple[str, str, str, int]]) -> tuple[str, ...]:
             f"Galera cannot keep these tables consistent because they have no primary key: {abbreviate(keyless)}"
         )
     return tuple(warnings)
-
-
-def _query_tables(nodes: Nodes, node: Node) -> list[tuple[str, str, str, int]] | None:
-    result = nodes.run(node, ["mariadb", "--no-defaults", "--batch", "--skip-column-names", "-e", QUERY], timeout=20)
-    if result.code != 0:
-        return None
-    rows = [line.split("\t") for line in result.output.splitlines()]
-    return [(row[0], row[1], row[2], int(row[3])) for row in rows if len(row) == 4]

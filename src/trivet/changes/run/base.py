@@ -3,8 +3,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, nullcontext
 from copy import copy
 from types import TracebackType
 from typing import Self
@@ -45,10 +44,5 @@ class Operation:
         other._listener, other._stop = listener, stop
         return other
 
-    @contextmanager
-    def _connected(self) -> Iterator[Nodes]:
-        if self._open_nodes is not None:
-            yield self._open_nodes
-            return
-        with Nodes(self._environment) as nodes:
-            yield nodes
+    def _connected(self) -> AbstractContextManager[Nodes]:
+        return Nodes(self._environment) if self._open_nodes is None else nullcontext(self._open_nodes)

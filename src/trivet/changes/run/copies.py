@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import json
 import shlex
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, Protocol
 
 from trivet.errors import RemoteError, TrivetError
@@ -22,8 +22,7 @@ class JournalCopies(Protocol):
     """The nodes' copies of the journals."""
 
     @property
-    def nodes(self) -> tuple[str, ...]:
-        """Names of the nodes that store a copy."""
+    def nodes(self) -> tuple[str, ...]: ...
 
     def append(self, journal: str, lines: Mapping[str, list[Line]]) -> dict[str, str | None]:
         """Append lines by node. Return, for each node that stored them, who has requested a stop."""
@@ -43,10 +42,7 @@ class NodeJournals:
 
     def __init__(self, nodes: Nodes) -> None:
         self._nodes = nodes
-
-    @property
-    def nodes(self) -> tuple[str, ...]:
-        return tuple(node.name for node in self._nodes.environment.nodes)
+        self.nodes = tuple(node.name for node in nodes.environment.nodes)
 
     def append(self, journal: str, lines: Mapping[str, list[Line]]) -> dict[str, str | None]:
         batches = {
@@ -55,7 +51,7 @@ class NodeJournals:
         acknowledged: dict[str, str | None] = {}
         for number in range(max(map(len, batches.values()), default=0)):
             commands = {
-                name: ["journal", "append", journal, *node_lines[number]]
+                name: ["append", journal, *node_lines[number]]
                 for name, node_lines in batches.items()
                 if number < len(node_lines)
             }
@@ -70,32 +66,26 @@ class NodeJournals:
         return acknowledged
 
     def read(self, journal: str) -> dict[str, list[Line]]:
-        return {
-            name: response["lines"]
-            for name, response in self._run_agents(self._for_all_nodes("journal", "read", journal)).items()
-        }
+        return {name: response["lines"] for name, response in self._run_everywhere("read", journal).items()}
 
     def summaries(self) -> dict[str, list[dict[str, Any]]]:
-        return {
-            name: response["journals"]
-            for name, response in self._run_agents(self._for_all_nodes("journal", "list")).items()
-        }
+        return {name: response["journals"] for name, response in self._run_everywhere("list").items()}
 
     def request_stop(self, journal: str, by: str) -> tuple[str, ...]:
-        accepted_by = tuple(self._run_agents(self._for_all_nodes("journal", "stop", journal, "--by", by)))
+        accepted_by = tuple(self._run_everywhere("stop", journal, "--by", by))
         if not accepted_by:
             raise TrivetError(f"cannot stop {journal}: no node accepted the stop request")
         return accepted_by
 
-    def _for_all_nodes(self, *words: str) -> dict[str, list[str]]:
-        return {name: list(words) for name in self.nodes}
+    def _run_everywhere(self, *words: str) -> dict[str, dict[str, Any]]:
+        return self._run_agents(dict.fromkeys(self.nodes, words))
 
-    def _run_agents(self, commands: Mapping[str, list[str]]) -> dict[str, dict[str, Any]]:
-        """Run one agent command per node in parallel. Return the responses of the nodes that did not fail."""
+    def _run_agents(self, commands: Mapping[str, Sequence[str]]) -> dict[str, dict[str, Any]]:
+        """Run one ``journal`` command per node in parallel. Return the responses of the nodes that did not fail."""
 
         def query(node: Node) -> tuple[str, dict[str, Any] | None]:
             try:
-                return node.name, self._nodes.agent(node, *commands[node.name], timeout=15)
+                return node.name, self._nodes.agent(node, "journal", *commands[node.name], timeout=15)
             except RemoteError:
                 return node.name, None
 

@@ -24,7 +24,6 @@ def journal_file(label: str, id: str) -> Path:
 
 
 def journal_ids(label: str) -> set[str]:
-    """Return the ids of the journals that have a local copy."""
     return {path.stem for directory in _journal_directories(label) for path in directory.glob("*.jsonl")}
 
 

@@ -163,5 +163,12 @@ def ignore_event(event: Event) -> None:
 
 
 def log_to(listener: Listener) -> Callable[[str], None]:
-    """Return a function that sends each line to the listener as a :class:`Logged` event."""
     return lambda text: listener(Logged(text))
+
+
+def lease_logger(listener: Listener) -> Callable[[str], None]:
+    return lambda text: listener(LeaseEvent(text))
+
+
+def progress_logger(listener: Listener) -> Callable[[str, str], None]:
+    return lambda node, text: listener(Progressed(node, text))

@@ -21,6 +21,8 @@ from trivet.changes.run.directories import journal_file, journals_directory
 from trivet.errors import ChangeHalted
 from trivet.node.agent.journal import OPEN_STATES, RETAINED_JOURNALS, check_format, is_change, merge, read
 
+Summaries = Mapping[str, list[dict[str, Any]]]
+
 
 @dataclass(frozen=True, slots=True)
 class StepTime:
@@ -44,7 +46,6 @@ class Journal:
 
     @classmethod
     def begin(cls, label: str, owner: str, copies: JournalCopies) -> Journal:
-        """Create an empty journal."""
         stamp = time.strftime("%Y%m%d-%H%M%S", time.gmtime())
         name = f"{stamp}-{owner.replace('/', '-')}"
         directory = journals_directory(label)
@@ -84,12 +85,16 @@ class Journal:
             journal._unsent[name] = [line for line in lines if line["seq"] not in present]
         return journal
 
+    @property
+    def plan(self) -> Any:
+        """The plan that the run recorded, as JSON data."""
+        return next(line for line in self.lines if line["kind"] == "plan")["plan"]
+
     def write_locally_only(self) -> None:
         """Write only to the local copy from now on: once the lease is lost, another runner may append to the nodes."""
         self._local_only = True
 
     def send_missing_lines(self) -> None:
-        """Send each reachable node the lines that its copy lacks."""
         self._send({name: lines for name, lines in self._unsent.items() if lines})
 
     def write(self, kind: str, *, majority: bool = False, **values: Any) -> None:
@@ -132,18 +137,19 @@ def reconcile_journals(label: str, copies: JournalCopies) -> None:
         Journal.merge_copies(label, name, copies).send_missing_lines()
 
 
-def _divergent_journals(summaries_by_node: Mapping[str, list[dict[str, Any]]]) -> list[str]:
+def _divergent_journals(summaries_by_node: Summaries) -> list[str]:
     """Return the ids of change journals whose copies differ, ignoring those old enough to have been pruned."""
-    positions: dict[str, list[tuple[str, float | None]]] = {}
-    non_changes = {
-        item["id"] for summaries in summaries_by_node.values() for item in summaries if not is_change(item["change"])
+    changes = {
+        name: copies
+        for name, copies in _by_journal(summaries_by_node).items()
+        if all(is_change(copy["change"]) for copy in copies)
     }
-    for summaries in summaries_by_node.values():
-        for summary in summaries:
-            if summary["id"] not in non_changes:
-                positions.setdefault(summary["id"], []).append((summary["state"], summary["last"]))
-    retained = sorted(positions)[-RETAINED_JOURNALS:]
-    return [name for name in retained if len(positions[name]) < len(summaries_by_node) or len(set(positions[name])) > 1]
+    return [
+        name
+        for name in sorted(changes)[-RETAINED_JOURNALS:]
+        if len(changes[name]) < len(summaries_by_node)
+        or len({(copy["state"], copy["last"]) for copy in changes[name]}) > 1
+    ]
 
 
 def _require_majority(node_count: int, copies: JournalCopies, action: str) -> None:
@@ -153,44 +159,46 @@ def _require_majority(node_count: int, copies: JournalCopies, action: str) -> No
         )
 
 
-def list_changes(summaries_by_node: Mapping[str, list[dict[str, Any]]]) -> list[dict[str, Any]]:
-    """Return the runs that are changes, newest first. An unfinished change blocks other changes."""
-    return [item for item in newest_first(summaries_by_node) if is_change(item["change"])]
+def list_changes(copies: JournalCopies) -> list[dict[str, Any]]:
+    """Return the summaries of the runs that are changes, newest first."""
+    return [item for item in newest_first(copies.summaries()) if is_change(item["change"])]
 
 
-def newest_first(summaries_by_node: Mapping[str, list[dict[str, Any]]]) -> list[dict[str, Any]]:
+def unfinished_changes(copies: JournalCopies) -> list[dict[str, Any]]:
+    """Return those of :func:`list_changes` that are unfinished, and so block other changes."""
+    return [item for item in list_changes(copies) if item["state"] in OPEN_STATES]
+
+
+def newest_first(summaries_by_node: Summaries) -> list[dict[str, Any]]:
     """Merge the nodes' journal summaries, newest journal first.
 
     The copy with the latest line wins. A replacement machine lacks the plan, which is taken from another copy.
     """
+    copies = _by_journal(summaries_by_node)
+    merged = [_merge_summaries(copies[name]) for name in sorted(copies, reverse=True)]
+    reverted = {item["change"].get("rolls_back") for item in merged if item["state"] == "done"}
+    return [
+        {**item, "state": "rolled back"} if item["id"] in reverted and item["state"] in OPEN_STATES else item
+        for item in merged
+    ]
+
+
+def unclosed_rolled_back(summaries_by_node: Summaries) -> list[str]:
+    """Return the ids of journals that were rolled back but are still open because the runner died too early."""
+    copies = _by_journal(summaries_by_node)
+    return [
+        item["id"]
+        for item in newest_first(summaries_by_node)
+        if item["state"] == "rolled back" and any(copy["state"] in OPEN_STATES for copy in copies[item["id"]])
+    ]
+
+
+def _by_journal(summaries_by_node: Summaries) -> dict[str, list[dict[str, Any]]]:
     copies: dict[str, list[dict[str, Any]]] = {}
     for summaries in summaries_by_node.values():
         for summary in summaries:
             copies.setdefault(summary["id"], []).append(summary)
-    merged = [_merge_summaries(copies[name]) for name in sorted(copies, reverse=True)]
-    rolled_back_ids = _rolled_back_ids(merged)
-    return [{**item, "state": "rolled back"} if item["id"] in rolled_back_ids else item for item in merged]
-
-
-def unclosed_rolled_back(summaries_by_node: Mapping[str, list[dict[str, Any]]]) -> list[str]:
-    """Return the ids of journals that were rolled back but are still open because the runner died too early."""
-    open_ids = {
-        summary["id"]
-        for summaries in summaries_by_node.values()
-        for summary in summaries
-        if summary["state"] in OPEN_STATES
-    }
-    return [
-        item["id"]
-        for item in newest_first(summaries_by_node)
-        if item["state"] == "rolled back" and item["id"] in open_ids
-    ]
-
-
-def _rolled_back_ids(journals: list[dict[str, Any]]) -> set[str]:
-    """Return the ids of open journals that a completed rollback refers to."""
-    rollback_targets = {item["change"].get("rolls_back") for item in journals if item["state"] == "done"}
-    return {item["id"] for item in journals if item["id"] in rollback_targets and item["state"] in OPEN_STATES}
+    return copies
 
 
 def _merge_summaries(copies: list[dict[str, Any]]) -> dict[str, Any]:

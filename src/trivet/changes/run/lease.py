@@ -3,26 +3,32 @@
 
 from __future__ import annotations
 
+import calendar
 import getpass
 import os
 import socket
 import threading
 import time
-from collections.abc import Callable, Mapping
-from contextlib import ExitStack
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
+from pathlib import Path
 from types import TracebackType
 from typing import Any, Protocol
 
-from trivet.changes.run.liveness_lock import hold_liveness_lock, is_dead_local_run
+from trivet.containers.locks import try_lock
 from trivet.errors import LeaseHeld, RemoteError
 from trivet.machines.remote import Nodes
 from trivet.node.health.facts import LeaseMode
+from trivet.paths import state_directory
 
 # Long enough to survive a one-minute network outage. A killed runner blocks others for at most this long.
 LEASE_SECONDS = 90
 RENEW_SECONDS = 12
 POLL_SECONDS = 2.0
+TIME_FORMAT = "%Y-%m-%d %H:%M:%S UTC"
+MAX_CLOCK_SKEW_SECONDS = 600.0
+"""Maximum gap between the lock file's mtime and the lease's start. Another host may have had the same name and pid."""
 
 
 def _now() -> float:
@@ -95,6 +101,7 @@ class Lease:
         log: Callable[[str], None] = lambda text: None,
     ) -> None:
         self._nodes = nodes
+        self._label = nodes.environment.label
         self._owner = owner
         self._purpose = purpose
         self._mode = mode
@@ -113,7 +120,7 @@ class Lease:
         if refusals is not None:
             self._release()
             if not self._may_take_over:
-                raise self._held_error(votes(self._nodes, but=self._owner), refusals)
+                raise self._held_error(self._other_votes(), refusals)
             requested_at = self._take_over(refusals)
         self._valid_until = requested_at + LEASE_SECONDS - RENEW_SECONDS
         self._liveness_lock.enter_context(hold_liveness_lock(self._owner))
@@ -139,19 +146,19 @@ class Lease:
         Raises:
             LeaseHeld: the owner is still renewing its votes.
         """
-        initial_votes = votes(self._nodes, but=self._owner)
+        initial_votes = self._other_votes()
         if not initial_votes:
             raise self._held_error(initial_votes, refusals)
-        if self._at_once and all(is_dead_local_run(owner, since) for owner, since in _owners(initial_votes)):
-            for owner, _since in _owners(initial_votes):
+        holder, owners = next(iter(initial_votes.values())), _owners(initial_votes)
+        if self._at_once and all(is_dead_local_run(owner, since) for owner, since in owners.items()):
+            for owner in owners:
                 self._release(owner)
             requested_at = _now()
             if (refusal := self._request_votes()) is None:
-                self._log(f"took over the lease from dead local process {next(iter(initial_votes.values())).owner}")
+                self._log(f"took over the lease from dead local process {holder.owner}")
                 return requested_at
             refusals = refusal
         seconds_left = max(vote.expires for vote in initial_votes.values()) - time.time()
-        holder = next(iter(initial_votes.values()))
         self._log(
             f"{self._label} is locked by {holder.summary}; "
             f"taking over the lease in {max(seconds_left, 0):.0f} s unless it is renewed"
@@ -159,7 +166,7 @@ class Lease:
         deadline = _now() + LEASE_SECONDS + 2 * RENEW_SECONDS
         while _now() < deadline:
             time.sleep(POLL_SECONDS)
-            current_votes = votes(self._nodes, but=self._owner)
+            current_votes = self._other_votes()
             if any(
                 name in initial_votes and vote.expires > initial_votes[name].expires
                 for name, vote in current_votes.items()
@@ -173,7 +180,10 @@ class Lease:
                 self._log(f"took over the expired lease from {holder.owner}")
                 return requested_at
             refusals = refusal
-        raise self._held_error(votes(self._nodes, but=self._owner), refusals)
+        raise self._held_error(self._other_votes(), refusals)
+
+    def _other_votes(self) -> dict[str, Holder]:
+        return {name: vote for name, vote in _votes(self._nodes).items() if vote.owner != self._owner}
 
     def _held_error(self, node_votes: Mapping[str, Holder], refusals: str, suffix: str = "") -> LeaseHeld:
         """Build the error that names the lease holder, or the reasons why no majority granted the lease."""
@@ -182,10 +192,6 @@ class Lease:
         if holder is None:
             return LeaseHeld(f"no majority of the nodes of {self._label} granted the lease: {refusals}", next_command)
         return LeaseHeld(f"{self._label} is locked by {holder.summary}{suffix}", next_command)
-
-    @property
-    def _label(self) -> str:
-        return self._nodes.environment.label
 
     def _request_votes(self) -> str | None:
         environment = self._nodes.environment
@@ -219,7 +225,7 @@ class Lease:
                 self._renewal_error = str(error)
             if self._renewal_error is None:
                 self._valid_until = requested_at + LEASE_SECONDS - RENEW_SECONDS
-            elif (other := _majority_owner(votes(self._nodes), self._nodes)) and other.owner != self._owner:
+            elif (other := _majority_owner(_votes(self._nodes), self._nodes)) and other.owner != self._owner:
                 # Not an outage: another run has taken over the lease and may already be acting.
                 self._valid_until = 0.0
 
@@ -229,17 +235,16 @@ class Lease:
             self._nodes.run(node, argv, timeout=10)
 
 
-def _owners(node_votes: Mapping[str, Holder]) -> list[tuple[str, str]]:
+def _owners(node_votes: Mapping[str, Holder]) -> dict[str, str]:
     """Return each owner with the time of its earliest vote."""
     earliest: dict[str, str] = {}
     for vote in node_votes.values():
         earliest[vote.owner] = min(vote.since, earliest.get(vote.owner, vote.since))
-    return list(earliest.items())
+    return earliest
 
 
-def votes(nodes: Nodes, but: str = "") -> dict[str, Holder]:
-    """Return the current vote of each reachable node, excluding those for the owner ``but``."""
-    return {name: vote for name, vote in query_votes(nodes).items() if vote is not None and vote.owner != but}
+def _votes(nodes: Nodes) -> dict[str, Holder]:
+    return {name: vote for name, vote in query_votes(nodes).items() if vote is not None}
 
 
 def query_votes(nodes: Nodes) -> dict[str, Holder | None]:
@@ -261,7 +266,7 @@ def _parse_vote(lease: Mapping[str, Any]) -> Holder:
 
 def lease_holder(nodes: Nodes) -> str | None:
     """Describe the lease holder, or return None if no owner has a majority of the votes."""
-    vote = _majority_owner(votes(nodes), nodes)
+    vote = _majority_owner(_votes(nodes), nodes)
     return vote.summary if vote else None
 
 
@@ -271,3 +276,36 @@ def _majority_owner(node_votes: Mapping[str, Holder], nodes: Nodes) -> Holder | 
         if sum(other.owner == vote.owner for other in node_votes.values()) > len(nodes.environment.nodes) // 2:
             return vote
     return None
+
+
+@contextmanager
+def hold_liveness_lock(owner: str) -> Iterator[None]:
+    """Hold the run's lock file, so that its death is detected at once: the kernel releases it however it exits."""
+    path = _lock_path(owner)
+    handle = try_lock(path)
+    os.utime(path)
+    try:
+        yield
+    finally:
+        path.unlink(missing_ok=True)
+        if handle is not None:
+            os.close(handle)
+
+
+def is_dead_local_run(owner: str, since: str) -> bool:
+    """Return whether the run that acquired the lease at ``since`` was a local process that has died."""
+    path = _lock_path(owner)
+    if not path.exists() or abs(path.stat().st_mtime - calendar.timegm(time.strptime(since, TIME_FORMAT))) > (
+        MAX_CLOCK_SKEW_SECONDS
+    ):
+        return False
+    handle = try_lock(path)
+    if handle is None:
+        return False
+    path.unlink()
+    os.close(handle)
+    return True
+
+
+def _lock_path(owner: str) -> Path:
+    return state_directory() / "alive" / owner.replace("/", "-")

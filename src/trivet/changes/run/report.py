@@ -14,11 +14,7 @@ from trivet.probe.report import ProbeReport
 
 
 def write_journal_report(label: str, journal: str, probe: ProbeReport | None = None) -> ReportFiles:
-    """Write or overwrite a change's report from the local copy of its journal.
-
-    Args:
-        probe: results of the probe that ran during the change, if any.
-    """
+    """Write or overwrite a change's report from the local copy of its journal, and from its probe, if any."""
     path = journal_file(label, journal)
     return write_report(
         parse(path.read_text(encoding="utf-8", errors="replace")), reports_directory(label), probe=probe

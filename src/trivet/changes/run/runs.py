@@ -17,9 +17,10 @@ from typing import Any
 from trivet.changes.run.copies import Line, NodeJournals
 from trivet.changes.run.directories import journal_file, journal_ids
 from trivet.changes.run.journal import newest_first
-from trivet.changes.run.lease import query_votes
+from trivet.changes.run.lease import Holder, query_votes
 from trivet.errors import InputError
 from trivet.machines.remote import Nodes
+from trivet.model import Environment
 from trivet.node.agent.journal import merge, read, summary
 
 INTERRUPTED = "broken off"
@@ -81,9 +82,9 @@ def list_runs(nodes: Nodes, limit: int) -> tuple[RunSummary, ...]:
     """Return at most ``limit`` runs, newest first."""
     label = nodes.environment.label
     summaries_by_node = NodeJournals(nodes).summaries()
-    runs = newest_first({**summaries_by_node, THIS_MACHINE: _local_summaries(label, limit)})[:limit]
-    liveness = _RunLiveness(nodes, runs)
-    return tuple(_summary(item, liveness.state(item)) for item in runs)
+    # Ids sort by start time.
+    local = [summary(id, _local_lines(label, id)) for id in sorted(journal_ids(label), reverse=True)[:limit]]
+    return _summarize(nodes, newest_first({**summaries_by_node, THIS_MACHINE: local})[:limit])
 
 
 def read_run(nodes: Nodes, id: str) -> RunDetails:
@@ -93,31 +94,22 @@ def read_run(nodes: Nodes, id: str) -> RunDetails:
     lines = merge(copies)
     if not lines:
         raise InputError(f"{nodes.environment.name} has no run {id}", f"trivet activity runs {label}")
-    item = summary(id, lines)
-    return RunDetails(_summary(item, _RunLiveness(nodes, [item]).state(item)), tuple(lines))
+    return RunDetails(_summarize(nodes, [summary(id, lines)])[0], tuple(lines))
 
 
-class _RunLiveness:
-    """Determines whether unfinished runs are still alive, from the lease or, without one, from the process."""
+def _summarize(nodes: Nodes, runs: list[dict[str, Any]]) -> tuple[RunSummary, ...]:
+    votes = query_votes(nodes) if any(item["state"] == "running" for item in runs) else {}
+    return tuple(_summary(item, _state(nodes.environment, item, votes)) for item in runs)
 
-    def __init__(self, nodes: Nodes, runs: list[dict[str, Any]]) -> None:
-        self._label = nodes.environment.label
-        self._owners: set[str] = set()
-        self._known = False
-        if any(item["state"] == "running" for item in runs):
-            node_votes = query_votes(nodes)
-            self._owners = {vote.owner for vote in node_votes.values() if vote is not None}
-            self._known = len(node_votes) > len(nodes.environment.nodes) // 2
 
-    def state(self, item: Mapping[str, Any]) -> str:
-        """Return a run's state, distinguishing running from interrupted if its journal is unfinished."""
-        if item["state"] != "running" or item["owner"] in self._owners:
-            return str(item["state"])
-        lines = _local_lines(self._label, item["id"])
-        process = next((line["process"] for line in lines if line.get("process")), None)
-        if process is not None:
+def _state(environment: Environment, item: Mapping[str, Any], votes: Mapping[str, Holder | None]) -> str:
+    """Return a run's state. The lease, or without one the process, shows whether an unfinished run is alive."""
+    if item["state"] != "running" or any(vote and vote.owner == item["owner"] for vote in votes.values()):
+        return str(item["state"])
+    for line in _local_lines(environment.label, item["id"]):
+        if process := line.get("process"):
             return "running" if _is_running_locally(process) else INTERRUPTED
-        return INTERRUPTED if self._known else UNKNOWN
+    return INTERRUPTED if len(votes) > len(environment.nodes) // 2 else UNKNOWN
 
 
 def _summary(item: Mapping[str, Any], state: str) -> RunSummary:
@@ -134,12 +126,6 @@ def _summary(item: Mapping[str, Any], state: str) -> RunSummary:
         error=item.get("error"),
         result=item.get("result"),
     )
-
-
-def _local_summaries(label: str, limit: int) -> list[dict[str, Any]]:
-    """Return summaries of the newest local journals. Ids sort by start time."""
-    names = sorted(journal_ids(label), reverse=True)
-    return [summary(name, _local_lines(label, name)) for name in names[:limit]]
 
 
 def _local_lines(label: str, id: str) -> list[Line]:

@@ -33,7 +33,7 @@ class StepContext:
 
         Args:
             before: the step that would run next.
-            fields: additional fields for the journal line.
+            subject: additional fields for the journal line.
         """
         try:
             self.lease.check()
@@ -61,14 +61,15 @@ class StepContext:
 
     def do(self, step: str, work: Callable[[], None], *, node: str | None = None, **subject: Any) -> float:
         """Run a step, record its end or failure, and return its duration in seconds."""
+        fields = _step_fields(step, node, subject)
         started = time.monotonic()
         try:
             work()
         except BaseException as error:
-            self.journal.write("failed", **_step_fields(step, node, subject), error=error_text(error))
+            self.journal.write("failed", **fields, error=error_text(error))
             raise
         seconds = round(time.monotonic() - started, 2)
-        self.journal.write("end", **_step_fields(step, node, subject), seconds=seconds)
+        self.journal.write("end", **fields, seconds=seconds)
         self.listener(StepEnded(step, seconds, node))
         return seconds
 
@@ -83,7 +84,6 @@ class StepContext:
 
 
 def error_text(error: BaseException) -> str:
-    """Return an error's message, or its type if the message is empty."""
     if isinstance(error, KeyboardInterrupt):
         return "interrupted by the operator"
     return str(error) or type(error).__name__

@@ -11,7 +11,7 @@ import os
 import socket
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -56,13 +56,33 @@ def track_run(
     Raises:
         LeaseHeld: another run holds the lease. Nothing is recorded.
     """
-    owner = run_owner()
-    if not leased:
-        with _journaled(nodes, kind, purpose, _NoLease(), owner) as run:
+    environment, owner = nodes.environment, run_owner()
+    held: AbstractContextManager[HeldLease] = (
+        Lease(nodes, owner, purpose, mode=mode) if leased else nullcontext(_NoLease())
+    )
+    with held as lease:
+        journal = Journal.begin(environment.label, owner, NodeJournals(nodes))
+        names = [node.name for node in environment.machines]
+        change = {"kind": kind, "summary": purpose, "nodes": names, "resumable": False}
+        process = None if leased else {"host": socket.gethostname(), "pid": os.getpid()}
+        journal.write("plan", owner=owner, plan={"environment": environment.name, "change": change}, process=process)
+        run = TrackedRun(lease, owner, journal.id)
+        started = time.monotonic()
+
+        def finish(outcome: str, **values: Any) -> None:
+            journal.write(outcome, **values, seconds=round(time.monotonic() - started, 1), result=run.result)
+
+        try:
             yield run
-        return
-    with Lease(nodes, owner, purpose, mode=mode) as lease, _journaled(nodes, kind, purpose, lease, owner) as run:
-        yield run
+        except BaseException as error:
+            if isinstance(error, LeaseHeld):
+                journal.write_locally_only()
+            finish("run failed", error=error_text(error))
+            raise
+        if run.failure:
+            finish("run failed", error=run.failure)
+        else:
+            finish("done")
 
 
 class _NoLease:
@@ -70,34 +90,3 @@ class _NoLease:
 
     def check(self) -> None:
         """Never fail."""
-
-
-@contextmanager
-def _journaled(nodes: Nodes, kind: str, purpose: str, lease: HeldLease, owner: str) -> Iterator[TrackedRun]:
-    environment = nodes.environment
-    journal = Journal.begin(environment.label, owner, NodeJournals(nodes))
-    names = [node.name for node in environment.machines]
-    change = {"kind": kind, "summary": purpose, "nodes": names, "resumable": False}
-    process = _current_process() if isinstance(lease, _NoLease) else None
-    journal.write("plan", owner=owner, plan={"environment": environment.name, "change": change}, process=process)
-    run = TrackedRun(lease, owner, journal.id)
-    started = time.monotonic()
-    try:
-        yield run
-    except BaseException as error:
-        if isinstance(error, LeaseHeld):
-            journal.write_locally_only()
-        journal.write("run failed", error=error_text(error), **_outcome_fields(run, started))
-        raise
-    if run.failure:
-        journal.write("run failed", error=run.failure, **_outcome_fields(run, started))
-    else:
-        journal.write("done", **_outcome_fields(run, started))
-
-
-def _outcome_fields(run: TrackedRun, started: float) -> dict[str, Any]:
-    return {"seconds": round(time.monotonic() - started, 1), "result": run.result}
-
-
-def _current_process() -> dict[str, Any]:
-    return {"host": socket.gethostname(), "pid": os.getpid()}

@@ -13,13 +13,21 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
+from trivet.changes.rollout.cluster_state import describe_problems
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.rollout.priorities import core_priorities
 from trivet.changes.rollout.rotations import raise_if_refused
 from trivet.changes.run.base import Operation
 from trivet.changes.run.copies import NodeJournals
-from trivet.changes.run.events import LeaseEvent, Listener, Noted, Progressed, RunStarted, ignore_event
-from trivet.changes.run.journal import Journal, list_changes
+from trivet.changes.run.events import (
+    Listener,
+    Noted,
+    RunStarted,
+    ignore_event,
+    lease_logger,
+    progress_logger,
+)
+from trivet.changes.run.journal import Journal, unfinished_changes
 from trivet.changes.run.lease import Lease
 from trivet.changes.run.steps import StepContext
 from trivet.changes.run.stop import StopRequest
@@ -33,7 +41,7 @@ from trivet.changes.scaling.journal import (
 )
 from trivet.changes.scaling.plan import SCALE_IN, SCALE_OUT, InStep, OutStep, ScalePlan, plan_scale_in, plan_scale_out
 from trivet.changes.scaling.record import Progress, WebHost, WebNodeRecord
-from trivet.changes.scaling.steps import ScalingSteps, check_memory, describe_problems
+from trivet.changes.scaling.steps import ScalingSteps
 from trivet.errors import ChangeHalted, ChangeStopped, InputError, TrivetError
 from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.secrets import check_secrets
@@ -41,12 +49,14 @@ from trivet.machines.providers import provider_for
 from trivet.machines.remote import Nodes, observe
 from trivet.model import Environment, labels
 from trivet.model.size import size_named
+from trivet.node.common.wait import attempts
 
 # The minimum for two PHP processes. The base role enforces the same limit.
 MIN_WEB_NODE_MIB = 768
 MAX_REASONS_SHOWN = 4
 # On a busy machine, collecting facts can time out briefly.
 SETTLE_SECONDS = 90.0
+POLL_SECONDS = 2.0
 
 
 @dataclass(slots=True)
@@ -65,19 +75,6 @@ class ScaleReport:
 
 
 @dataclass(frozen=True, slots=True)
-class _PendingWork:
-    """The work that remains. ``ended`` is the journal of an interrupted run that had completed all steps."""
-
-    plan: ScalePlan
-    ended: Journal | None = None
-
-    def tell(self, listener: Listener) -> None:
-        if self.ended is not None:
-            text = f"nothing to do: an interrupted run had already completed the {self.plan.purpose}"
-            listener(Noted(text))
-
-
-@dataclass(frozen=True, slots=True)
 class _RunContext:
     plan: ScalePlan
     record: WebNodeRecord
@@ -87,10 +84,13 @@ class _RunContext:
 
 
 class _Scaling(Operation):
-    """Base class of scale-out and scale-in."""
-
     def __init__(
-        self, environment: Environment, count: int, listener: Listener, stop: StopRequest | None = None
+        self,
+        environment: Environment,
+        count: int,
+        *,
+        listener: Listener = ignore_event,
+        stop: StopRequest | None = None,
     ) -> None:
         super().__init__(environment, listener, stop)
         self._count = count
@@ -98,9 +98,10 @@ class _Scaling(Operation):
     def plan(self) -> ScalePlan:
         """Return the plan, including any failed preconditions. Changes nothing."""
         with self._connected() as nodes:
-            intent = self._pending_work(WebNodeRecord(self._environment), nodes)
-        intent.tell(self._listener)
-        return intent.plan
+            plan, completed = self._pending_work(WebNodeRecord(self._environment), nodes)
+        if completed:
+            self._note_completed(plan)
+        return plan
 
     def apply(self, shown: ScalePlan | None = None) -> ScaleReport:
         """Run the change. If it stops or halts, repeating the command resumes it.
@@ -109,39 +110,39 @@ class _Scaling(Operation):
             shown: the plan that the operator confirmed. The change is refused if its nodes now differ.
         """
         with self._connected() as nodes:
-            shown = shown or self._pending_work(WebNodeRecord(self._environment), nodes).plan
+            shown = shown or self._pending_work(WebNodeRecord(self._environment), nodes)[0]
             raise_if_refused(shown)
             with self._lease(nodes, shown) as lease, core_priorities(self._environment).lower_runner_priority():
                 # The record or the inventory may have changed between planning and acquiring the lease.
                 self._environment = self._reload_environment()
                 record = WebNodeRecord(self._environment)
-                intent = self._pending_work(record, nodes)
-                raise_if_refused(intent.plan)
-                self._check_same_nodes(shown, intent.plan)
-                if intent.ended is not None:
-                    intent.tell(self._listener)
-                    return self._finish_completed(intent.plan, record, intent.ended, nodes)
-                return self._execute(intent.plan, record, lease, nodes)
+                plan, completed = self._pending_work(record, nodes)
+                raise_if_refused(plan)
+                if plan.names != shown.names:
+                    raise InputError(
+                        f"another run changed the web nodes: the planned {shown.purpose} would now be a {plan.purpose}",
+                        f"{self._command()} --plan",
+                    )
+                if completed:
+                    self._note_completed(plan)
+                    return self._finish_completed(plan, record, completed, nodes)
+                return self._execute(plan, record, lease, nodes)
 
-    def _pending_work(self, record: WebNodeRecord, nodes: Nodes) -> _PendingWork:
+    def _pending_work(self, record: WebNodeRecord, nodes: Nodes) -> tuple[ScalePlan, Journal | None]:
+        """Return the remaining work, and the journal of an interrupted run that had completed all steps, if any."""
         copies = NodeJournals(nodes)
-        journals = list_changes(copies.summaries())
+        journals = unfinished_changes(copies)
         blocking_rollouts = rollout_refusals(self._environment, journals)
         if completed := find_completed_journal(self._environment, journals, copies, self._command()):
-            return _PendingWork(replace(read_completed_plan(completed), refusals=blocking_rollouts), completed)
+            return replace(read_completed_plan(completed), refusals=blocking_rollouts), completed
         plan = self._build_plan(record)
-        return _PendingWork(replace(plan, refusals=blocking_rollouts or self._health_refusals(plan, nodes)))
+        return replace(plan, refusals=blocking_rollouts or self._health_refusals(plan, nodes)), None
 
-    def _check_same_nodes(self, shown: ScalePlan, plan: ScalePlan) -> None:
-        if plan.names != shown.names:
-            raise InputError(
-                f"another run changed the web nodes: the planned {shown.purpose} would now be a {plan.purpose}",
-                f"{self._command()} --plan",
-            )
+    def _note_completed(self, plan: ScalePlan) -> None:
+        self._listener(Noted(f"nothing to do: an interrupted run had already completed the {plan.purpose}"))
 
     def _execute(self, plan: ScalePlan, record: WebNodeRecord, lease: Lease, nodes: Nodes) -> ScaleReport:
-        copies = NodeJournals(nodes)
-        journal, continued = open_journal(self._environment, copies, plan, self._owner, self._command())
+        journal, continued = open_journal(self._environment, NodeJournals(nodes), plan, self._owner, self._command())
         if not continued:
             journal.write("snapshot", **snapshot(nodes.of(self._environment), "before"))
         self._listener(_started_event(plan, journal))
@@ -182,30 +183,21 @@ class _Scaling(Operation):
 
     def _lease(self, nodes: Nodes, plan: ScalePlan) -> Lease:
         """Return the environment's lease. When resuming, it is taken over from the interrupted run."""
-        return Lease(
-            nodes,
-            self._owner,
-            plan.purpose,
-            take_over=plan.continued,
-            log=lambda text: self._listener(LeaseEvent(text)),
-        )
+        return Lease(nodes, self._owner, plan.purpose, take_over=plan.continued, log=lease_logger(self._listener))
 
     def _reload_environment(self) -> Environment:
         return load_environment(str(self._environment.inventory))
 
     def _health_refusals(self, plan: ScalePlan, nodes: Nodes) -> tuple[Refusal, ...]:
         """Refuse an unhealthy environment. The nodes being added or removed may be broken."""
-        deadline = time.monotonic() + SETTLE_SECONDS
         current_nodes = nodes.of(self._environment)
-        while True:
+        for _ in attempts(SETTLE_SECONDS, POLL_SECONDS):
             findings = [item for item in observe(current_nodes).verdict.findings if item.node not in plan.names]
             # Slow responses are the reason to scale out, so they do not block it.
             findings = [item for item in findings if not (item.late and plan.kind == SCALE_OUT)]
             reasons = describe_problems(findings)
-            is_transient = all(item.may_pass for item in findings)
-            if not reasons or not is_transient or time.monotonic() > deadline:
+            if not reasons or not all(item.may_pass for item in findings):
                 break
-            time.sleep(2)
         if not reasons:
             return ()
         details = "; ".join(reasons[:MAX_REASONS_SHOWN])
@@ -218,34 +210,25 @@ class _Scaling(Operation):
 
     def _step(self, run: _RunContext, step: str, work: Callable[[ScalingSteps], None]) -> None:
         """Run one step against the current inventory. Raise ChangeHalted if it fails."""
-        run.under_way.check_lease(step)
-        self._check_stop_request(run)
-        names = list(run.plan.names)
+        context, names = run.under_way, list(run.plan.names)
+        outcome = f"(the other nodes keep serving; repeat the command to resume; journal: {context.journal.id})"
+        context.check_lease(step)
+        if by := context.stopped_by():
+            raise ChangeStopped(f"stopped by {by} {outcome}", self._command())
         fields: dict[str, Any] = {"node": ", ".join(names), "nodes": names}
-        run.under_way.begin(step, **fields)
+        context.begin(step, **fields)
         try:
-            run.report.steps[step] = run.under_way.do(step, lambda: self._do(run, work), **fields)
+            run.report.steps[step] = context.do(step, lambda: self._do(run, work), **fields)
         except TrivetError as error:
-            raise ChangeHalted(
-                f"{labels.label(step)}: {error.message} (the other nodes keep serving; repeat the command to resume; "
-                f"journal: {run.under_way.journal.id})",
-                self._command(),
-            ) from error
+            raise ChangeHalted(f"{labels.label(step)}: {error.message} {outcome}", self._command()) from error
 
     def _do(self, run: _RunContext, work: Callable[[ScalingSteps], None]) -> None:
-        def log(subject: str, text: str) -> None:
-            self._listener(Progressed(subject, text))
-
         environment = self._reload_environment()
-        work(ScalingSteps(environment, run.nodes.of(environment), run.plan.names, self._owner, log))
-
-    def _check_stop_request(self, run: _RunContext) -> None:
-        if by := run.under_way.stopped_by():
-            raise ChangeStopped(
-                f"stopped by {by} (the other nodes keep serving; repeat the command to resume; "
-                f"journal: {run.under_way.journal.id})",
-                self._command(),
+        work(
+            ScalingSteps(
+                environment, run.nodes.of(environment), run.plan.names, self._owner, progress_logger(self._listener)
             )
+        )
 
 
 def _started_event(plan: ScalePlan, journal: Journal) -> RunStarted:
@@ -272,7 +255,7 @@ class ScaleOut(_Scaling):
         listener: Listener = ignore_event,
         stop: StopRequest | None = None,
     ) -> None:
-        super().__init__(environment, count, listener, stop)
+        super().__init__(environment, count, listener=listener, stop=stop)
         self._size = size or environment.size
         self._given = dict(given or {})
 
@@ -280,7 +263,11 @@ class ScaleOut(_Scaling):
         plan = plan_scale_out(self._environment, record, self._count, self._size, self._given)
         size_named(self._size)
         if not all(host.given for host in plan.nodes):
-            check_memory(provider_for(self._environment), self._size, MIN_WEB_NODE_MIB)
+            memory = provider_for(self._environment).target(self._size).memory_mib
+            if memory < MIN_WEB_NODE_MIB:
+                raise InputError(
+                    f"size {self._size} gives a web node {memory} MiB; it needs at least {MIN_WEB_NODE_MIB} MiB"
+                )
         check_secrets(self._environment)
         return plan
 
@@ -340,16 +327,6 @@ def _check_address(host: WebHost, address: str, taken: Mapping[str, str]) -> Non
 
 class ScaleIn(_Scaling):
     """Removes ``count`` web nodes."""
-
-    def __init__(
-        self,
-        environment: Environment,
-        count: int,
-        *,
-        listener: Listener = ignore_event,
-        stop: StopRequest | None = None,
-    ) -> None:
-        super().__init__(environment, count, listener, stop)
 
     def _build_plan(self, record: WebNodeRecord) -> ScalePlan:
         check_secrets(self._environment)

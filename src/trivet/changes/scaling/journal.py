@@ -14,12 +14,11 @@ from trivet.changes.rollout.change import is_rolling
 from trivet.changes.rollout.cluster_state import build_cluster_state
 from trivet.changes.rollout.plan import Refusal, describe_unfinished
 from trivet.changes.run.copies import JournalCopies
-from trivet.changes.run.journal import Journal, list_changes
+from trivet.changes.run.journal import Journal, unfinished_changes
 from trivet.changes.scaling.plan import SCALE_IN, SCALE_OUT, STEP_DESCRIPTIONS, InStep, ScalePlan, machine_of
 from trivet.changes.scaling.record import Progress, WebHost
 from trivet.machines.remote import Nodes, observe
 from trivet.model import Environment
-from trivet.node.agent.journal import OPEN_STATES
 
 
 def open_journal(
@@ -34,11 +33,12 @@ def open_journal(
         command: the command that resumes the change.
     """
     continued = None
-    for item in list_changes(copies.summaries()):
-        if not _is_open(item):
+    for item in unfinished_changes(copies):
+        if not _is_scaling(item):
             continue
         journal = Journal.reopen(environment.label, item["id"], copies)
-        if continued is None and _matches_plan(item["change"], plan):
+        change = item["change"]
+        if continued is None and change["kind"] == plan.kind and set(change.get("nodes", ())) == set(plan.names):
             continued = journal
         else:
             # Its runner may have been killed after the last step, just before writing this line.
@@ -51,29 +51,29 @@ def open_journal(
     return journal, False
 
 
-def rollout_refusals(environment: Environment, journals: Iterable[Mapping[str, Any]]) -> tuple[Refusal, ...]:
+def rollout_refusals(environment: Environment, unfinished: Iterable[Mapping[str, Any]]) -> tuple[Refusal, ...]:
     """Return a refusal for each unfinished rollout, since it may have left a node out of service."""
     return tuple(
         Refusal(
             f"{describe_unfinished(item)}, so web nodes cannot be added or removed",
             f"trivet rollout status {environment.label}",
         )
-        for item in journals
-        if item["state"] in OPEN_STATES and is_rolling(item["change"])
+        for item in unfinished
+        if is_rolling(item["change"])
     )
 
 
 def find_completed_journal(
-    environment: Environment, journals: Iterable[Mapping[str, Any]], copies: JournalCopies, command: str
+    environment: Environment, unfinished: Iterable[Mapping[str, Any]], copies: JournalCopies, command: str
 ) -> Journal | None:
     """Return the newest open scaling journal if it belongs to this command and all of its steps are done.
 
     Its runner was killed just before the final line. Repeating the command must write that line, not scale again.
 
     Args:
-        journals: summaries, newest first.
+        unfinished: summaries, newest first.
     """
-    newest = next((item for item in journals if _is_open(item)), None)
+    newest = next((item for item in unfinished if _is_scaling(item)), None)
     if newest is None or newest["change"].get("command") != command:
         return None
     journal = Journal.reopen(environment.label, newest["id"], copies)
@@ -82,7 +82,7 @@ def find_completed_journal(
 
 def read_completed_plan(journal: Journal) -> ScalePlan:
     """Return the plan of a completed change from its journal, with no steps remaining."""
-    plan = next(line for line in journal.lines if line["kind"] == "plan")["plan"]
+    plan = journal.plan
     kind = plan["change"]["kind"]
     progress = Progress.SERVING if kind == SCALE_OUT else Progress.LEAVING
     nodes = tuple(
@@ -129,13 +129,8 @@ def snapshot(nodes: Nodes, when: str) -> dict[str, Any]:
     return build_cluster_state(nodes.environment, observe(nodes)).to_line(when)
 
 
-def _is_open(item: Mapping[str, Any]) -> bool:
-    """Return whether a journal summary belongs to an unfinished scale-out or scale-in."""
-    return item["state"] in OPEN_STATES and item["change"].get("kind") in (SCALE_OUT, SCALE_IN)
-
-
-def _matches_plan(change: Mapping[str, Any], plan: ScalePlan) -> bool:
-    return change.get("kind") == plan.kind and set(change.get("nodes", ())) == set(plan.names)
+def _is_scaling(item: Mapping[str, Any]) -> bool:
+    return item["change"].get("kind") in (SCALE_OUT, SCALE_IN)
 
 
 def _completed_all_steps(lines: Sequence[Mapping[str, Any]]) -> bool:
@@ -144,7 +139,6 @@ def _completed_all_steps(lines: Sequence[Mapping[str, Any]]) -> bool:
 
 
 def _web_node_counts(environment: Environment, plan: ScalePlan) -> tuple[int, int]:
-    """Return the number of web nodes in service before and after the change."""
     serving = {node.name for node in environment.web_nodes if node.in_service}
     changed = set(plan.names)
     if plan.kind == SCALE_OUT:

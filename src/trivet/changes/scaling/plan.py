@@ -103,7 +103,6 @@ class ScalePlan:
 
 
 def machine_of(host: WebHost, size: str) -> str:
-    """Describe where a web node's machine comes from, and its size."""
     if host.given:
         return "your own machine, which is never deleted"
     return "a provider machine" + (f", size {size}" if size else "")
@@ -121,7 +120,11 @@ def plan_scale_out(
         InputError: the count or hosts are invalid, or conflict with an unfinished run.
     """
     _check_count(count)
-    _check_none_unfinished(record, UNFINISHED_IN, SCALE_IN, environment.label)
+    if leaving := record.of(*UNFINISHED_IN):
+        raise InputError(
+            f"a {SCALE_IN} of {_join_names(leaving)} is unfinished",
+            f"trivet web {SCALE_IN} {environment.label} --web {len(leaving)}",
+        )
     pending = record.of(*UNFINISHED_OUT)
     if pending:
         _check_resumes_scale_out(environment.label, pending, count, given)
@@ -164,14 +167,6 @@ def plan_scale_in(environment: Environment, record: WebNodeRecord, count: int) -
 def _check_count(count: int) -> None:
     if count < 1:
         raise InputError(f"--web must be at least 1, not {count}")
-
-
-def _check_none_unfinished(record: WebNodeRecord, unfinished: tuple[Progress, ...], kind: str, label: str) -> None:
-    pending = record.of(*unfinished)
-    if pending:
-        raise InputError(
-            f"a {kind} of {_join_names(pending)} is unfinished", f"trivet web {kind} {label} --web {len(pending)}"
-        )
 
 
 def _check_same_count(pending: tuple[WebHost, ...], count: int, kind: str, label: str) -> None:
@@ -222,22 +217,21 @@ def _join_names(hosts: tuple[WebHost, ...]) -> str:
 
 
 def _check_given(environment: Environment, name: str, address: str) -> None:
+    option = f"--host {name}={address}"
     try:
         ipaddress.IPv4Address(address)
     except ValueError as error:
-        raise InputError(f"--host {name}={address}: {address!r} is not an IPv4 address") from error
+        raise InputError(f"{option}: {address!r} is not an IPv4 address") from error
     plain = name.replace("-", "").replace(".", "")
     if not (plain.isascii() and plain.isalnum() and name[0].isalpha() and name == name.lower()):
-        raise InputError(
-            f"--host {name}={address}: {name!r} is not a valid host name; use lower-case letters, digits and dashes"
-        )
+        raise InputError(f"{option}: {name!r} is not a valid host name; use lower-case letters, digits and dashes")
     for node in environment.machines:
         if node.name == name:
-            raise InputError(f"--host {name}={address}: {environment.name} already has a node with that name")
+            raise InputError(f"{option}: {environment.name} already has a node with that name")
         if node.address == address:
-            raise InputError(f"--host {name}={address}: this is the address of {node.name}")
+            raise InputError(f"{option}: this is the address of {node.name}")
     if address in environment.public_addresses:
-        raise InputError(f"--host {name}={address}: this is a gateway address of {environment.name}")
+        raise InputError(f"{option}: this is a gateway address of {environment.name}")
 
 
 def _free_names(environment: Environment, count: int) -> list[str]:

@@ -71,7 +71,7 @@ class WebNodeRecord:
     def set_progress(self, names: Iterable[str], progress: Progress) -> None:
         """Set the progress of these nodes in one write."""
         selected = set(names)
-        self._write(tuple(replace(host, progress=progress) if host.name in selected else host for host in self.hosts))
+        self._write(replace(host, progress=progress) if host.name in selected else host for host in self.hosts)
 
     def add(self, hosts: Iterable[WebHost]) -> None:
         """Record new nodes, leaving those already recorded unchanged."""
@@ -81,10 +81,9 @@ class WebNodeRecord:
     def remove(self, names: Iterable[str]) -> None:
         """Remove nodes, and delete the file if none remain."""
         removed = set(names)
-        self._write(tuple(host for host in self.hosts if host.name not in removed))
+        self._write(host for host in self.hosts if host.name not in removed)
 
     def of(self, *progress: Progress) -> tuple[WebHost, ...]:
-        """Return the nodes in any of these states."""
         return tuple(host for host in self.hosts if host.progress in progress)
 
     def _read(self) -> tuple[WebHost, ...]:
@@ -108,7 +107,7 @@ class WebNodeRecord:
             raise InputError(f"cannot read {self.path}: {error!r}", f"git log -p -- {self.path}") from error
         return tuple(sorted(hosts, key=lambda host: host.node_id))
 
-    def _write(self, hosts: tuple[WebHost, ...]) -> None:
+    def _write(self, hosts: Iterable[WebHost]) -> None:
         self.hosts = tuple(sorted(hosts, key=lambda host: host.node_id))
         if not self.hosts:
             self.path.unlink(missing_ok=True)

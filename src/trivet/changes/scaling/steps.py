@@ -4,20 +4,21 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
+from trivet.changes.rollout.cluster_state import describe_problems
+from trivet.changes.run.remote import log_roles
 from trivet.changes.scaling.record import WebHost
-from trivet.errors import ChangeHalted, InputError
-from trivet.machines.ansible import PlaybookEvent, run_playbook
+from trivet.errors import ChangeHalted
+from trivet.machines.ansible import run_playbook
 from trivet.machines.providers import Provider, provider_for
 from trivet.machines.providers.reachable import unlisted_node
 from trivet.machines.remote import Nodes, observe
 from trivet.model import Environment, Node
-from trivet.node.health.findings import Finding, State
+from trivet.node.health.findings import Finding
 from trivet.node.specs.web import NGINX_PORT
-from trivet.node.status.assess import HealthReport
 
 DRAIN_EXPIRES_SECONDS = 3600
 DRAINED_SECONDS = 60.0
@@ -41,17 +42,12 @@ class ScalingSteps:
         self._environment = environment
         self._nodes = nodes
         self._names = tuple(names)
+        self._changed_nodes = [node for node in environment.web_nodes if node.name in names]
         self._owner = owner
         self._log = log
 
-    @property
-    def changed_nodes(self) -> list[Node]:
-        """The web nodes being added or removed."""
-        return [node for node in self._environment.web_nodes if node.name in self._names]
-
     def grant_access(self) -> None:
-        """Check SSH access to the new nodes, then grant them access to the other nodes."""
-        self._check_ssh(self.changed_nodes)
+        self._check_ssh(self._changed_nodes)
         self.update_members()
 
     def check_given_hosts(self, hosts: Iterable[WebHost]) -> None:
@@ -77,17 +73,16 @@ class ScalingSteps:
     def check_readiness(self) -> None:
         """Wait until the new nodes are healthy and every service node can fetch real pages from them."""
         self._wait(
-            lambda: self._first_problem(self._new_node_findings), READINESS_SECONDS, "the new nodes to be healthy"
+            lambda: self._first_problem(lambda item: item.node in self._names and not item.by_drain),
+            READINESS_SECONDS,
+            "the new nodes to be healthy",
         )
         self._wait(self._bad_page, USED_SECONDS, "real pages from the new nodes")
-
-    def _new_node_findings(self, report: HealthReport) -> Iterable[Finding]:
-        return (item for item in report.findings if item.node in self._names and not item.by_drain)
 
     def _bad_page(self) -> str:
         """Describe the first failed page request from a service node to a new node, or return an empty string."""
         application = self._environment.application
-        for node in self.changed_nodes:
+        for node in self._changed_nodes:
             # The home page, and the page of HAProxy's health check.
             for path in ("/", application.health_page) if application else ("/",):
                 url = f"http://{node.address}:{self._environment.terms[NGINX_PORT]}{path}"
@@ -113,7 +108,7 @@ class ScalingSteps:
         An unreachable node cannot be flagged, so every HAProxy must have marked it as down.
         """
         arguments = ["drain", "web", "--owner", self._owner, "--expires", str(DRAIN_EXPIRES_SECONDS)]
-        for result in self._nodes.run_on(self.changed_nodes, ["trivet-agent", *arguments]):
+        for result in self._nodes.run_on(self._changed_nodes, ["trivet-agent", *arguments]):
             if result.code != 0:
                 self._log(result.node, f"could not be drained, assuming it is down: {result.error or result.output}")
         drained_states = {"DRAIN", "DOWN", "MAINT", ""}
@@ -122,28 +117,23 @@ class ScalingSteps:
 
     def _not_in_state(self, states: set[str]) -> str:
         """Describe the first HAProxy in which a node is in none of these states. A missing server has state ""."""
-        for proxy, servers in self._servers().items():
-            for name in self._names:
-                state = servers.get(name, {}).get("state", "")
-                if state not in states:
-                    return f"HAProxy on {proxy} reports {name} as {state or 'missing'}"
+        for proxy, name, server in self._servers():
+            if (state := server.get("state", "")) not in states:
+                return f"HAProxy on {proxy} reports {name} as {state or 'missing'}"
         return ""
 
     def _in_flight(self) -> str:
-        for proxy, servers in self._servers().items():
-            for name in self._names:
-                sessions = servers.get(name, {}).get("sessions", 0)
-                if sessions:
-                    return f"{sessions} from {proxy} to {name}"
+        for proxy, name, server in self._servers():
+            if sessions := server.get("sessions"):
+                return f"{sessions} from {proxy} to {name}"
         return ""
 
-    def _servers(self) -> dict[str, dict[str, dict[str, Any]]]:
-        """Return the servers of backend ``web`` by proxy and name. Only service nodes have this backend."""
-        responses = self._nodes.agents(self._environment.nodes, "proxy", "states")
-        return {
-            proxy: {item["server"]: item for item in response["servers"] if item["backend"] == "web"}
-            for proxy, response in responses.items()
-        }
+    def _servers(self) -> Iterator[tuple[str, str, dict[str, Any]]]:
+        """Yield each proxy and changed node, with its server in backend ``web``, which only service nodes have."""
+        for proxy, response in self._nodes.agents(self._environment.nodes, "proxy", "states").items():
+            servers = {item["server"]: item for item in response["servers"] if item["backend"] == "web"}
+            for name in self._names:
+                yield proxy, name, servers.get(name, {})
 
     def make(self, name: str, size: str) -> str:
         """Create a machine, or start an existing one of that name, and return its address."""
@@ -151,7 +141,6 @@ class ScalingSteps:
         return self._provider(name).create(name, size)
 
     def remove(self, hosts: Iterable[WebHost]) -> None:
-        """Delete the provider's machines. On given hosts, only stop the services."""
         for host in hosts:
             node = self._environment.node(host.name)
             if host.given:
@@ -177,12 +166,13 @@ class ScalingSteps:
         Args:
             may_be_late: ignore slow responses, since the load may call for even more nodes.
         """
+        out_of_service = {node.name for node in self._environment.web_nodes if not node.in_service}
         healthy_since: float | None = None
 
         def unhealthy() -> str:
             nonlocal healthy_since
             problem = self._first_problem(
-                lambda report: (item for item in self._in_service_findings(report) if not (item.late and may_be_late))
+                lambda item: item.node not in out_of_service and not (item.late and may_be_late)
             )
             healthy_since = None if problem else healthy_since or time.monotonic()
             return problem or (
@@ -191,24 +181,13 @@ class ScalingSteps:
 
         self._wait(unhealthy, HEALTHY_SECONDS, f"{self._environment.name} to be healthy")
 
-    def _in_service_findings(self, report: HealthReport) -> Iterable[Finding]:
-        out_of_service = {node.name for node in self._environment.web_nodes if not node.in_service}
-        return (item for item in report.findings if item.node not in out_of_service)
-
-    def _first_problem(self, select: Callable[[HealthReport], Iterable[Finding]]) -> str:
-        problems = describe_problems(select(observe(self._nodes).verdict))
+    def _first_problem(self, counts: Callable[[Finding], bool]) -> str:
+        problems = describe_problems(filter(counts, observe(self._nodes).verdict.findings))
         return problems[0] if problems else ""
 
     def _playbook(self, playbook: str, limit: Sequence[str] = ()) -> None:
-        role = ""
-
-        def listen(event: PlaybookEvent) -> None:
-            nonlocal role
-            if event.role and event.role != role:
-                role = event.role
-                self._log("all" if not limit else ", ".join(limit), role)
-
-        run_playbook(self._environment, playbook, limit=limit, listener=listen, interruptible=False)
+        listener = log_roles(lambda role: self._log(", ".join(limit) or "all", role))
+        run_playbook(self._environment, playbook, limit=limit, listener=listener, interruptible=False)
 
     def _wait(self, get_problem: Callable[[], str], seconds: float, what: str) -> None:
         """Poll until ``get_problem`` returns an empty string. Raise ChangeHalted after ``seconds``."""
@@ -221,18 +200,3 @@ class ScalingSteps:
                 last_logged = problem
                 self._log("waiting", problem)
             time.sleep(POLL_SECONDS)
-
-
-def describe_problems(findings: Iterable[Finding]) -> list[str]:
-    return [
-        f"{item.node or 'cluster'}: {item.service}: {item.reason}"
-        for item in findings
-        if item.state is not State.HEALTHY
-    ]
-
-
-def check_memory(provider: Provider, size: str, min_mib: int) -> None:
-    """Raise InputError if the size is unknown or has too little memory."""
-    memory = provider.target(size).memory_mib
-    if memory < min_mib:
-        raise InputError(f"size {size} gives a web node {memory} MiB; it needs at least {min_mib} MiB")

@@ -4,19 +4,14 @@
 from __future__ import annotations
 
 from trivet.changes.rollout.service_hooks import NodeContext, ServiceHooks
-from trivet.errors import RemoteError
 
 STOP_TIMEOUT_SECONDS = 150.0
 
 
 def stop_backup(context: NodeContext) -> None:
     """Stop a backup running on this node. Another node repeats it and reuses what was already uploaded."""
-    try:
-        stopped = context.agent("backup", "stop", timeout=STOP_TIMEOUT_SECONDS)["stopped"]
-    except RemoteError as error:
-        context.tell(f"backup: {error.message}")
-        return
-    if stopped:
+    response = context.try_agent("backup", "backup", "stop", timeout=STOP_TIMEOUT_SECONDS)
+    if response and response["stopped"]:
         context.tell("stopped the running backup; another node will take it over")
 
 

@@ -42,18 +42,14 @@ class GatewayMove:
         self._log = log
         self._cleanups: dict[str, list[Future[None]]] = {}
 
-    def next_holder(self, node: Node) -> Node:
-        """Return the next node in ring order, which takes over this node's addresses."""
-        ring = self._nodes.environment.nodes
-        return ring[node.node_id % len(ring)]
-
     def check_others(self, node: Node) -> None:
         """Do nothing: the next holder is checked when an address moves."""
 
     def leave(self, node: Node) -> None:
-        """Move every gateway address that a node holds to the next node."""
+        """Move every gateway address that a node holds to the next node in ring order."""
+        ring = self._nodes.environment.nodes
         for address in self._nodes.agent(node, "gateway", "held")["held"]:
-            self.move(address, node, self.next_holder(node))
+            self.move(address, node, ring[node.node_id % len(ring)])
 
     def wait_back(self, node: Node) -> None:
         """Do nothing: a node receives traffic as soon as it holds its address."""
@@ -105,7 +101,17 @@ class GatewayMove:
         agent = self._nodes.agent
         try:
             agent(new, "gateway", "allow", address)
-            agent(old, "gateway", "forward", address, new.address, *self._owner_arguments())
+            agent(
+                old,
+                "gateway",
+                "forward",
+                address,
+                new.address,
+                "--owner",
+                self._owner,
+                "--expires",
+                str(FORWARD_SECONDS),
+            )
             reload_proxy(self._nodes, old)
             self._wait_for_connections(address, old)
             for other in others:
@@ -139,9 +145,6 @@ class GatewayMove:
         """
         time.sleep(max(0.0, due - time.monotonic()))
         self._nodes.agent(node, "gateway", "end", address)
-
-    def _owner_arguments(self) -> tuple[str, ...]:
-        return ("--owner", self._owner, "--expires", str(FORWARD_SECONDS))
 
     def _allow(self, address: str, nodes: list[Node]) -> None:
         """Make nodes eligible for the address again. If this fails, the release flag expires by itself."""

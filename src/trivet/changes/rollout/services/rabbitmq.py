@@ -7,7 +7,6 @@ from collections.abc import Iterator
 
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.rollout.service_hooks import NodeContext, ServiceHooks, Upgrade
-from trivet.errors import RemoteError
 
 WAIT_SECONDS = 60.0
 
@@ -23,10 +22,7 @@ def drain_broker(context: NodeContext) -> None:
 
 def copy_queues(context: NodeContext) -> None:
     """Add replicas of queues that were declared while the node was down. The health check reports missing ones."""
-    try:
-        context.agent("rabbitmq", "grow", timeout=120)
-    except RemoteError as error:
-        context.tell(f"RabbitMQ: {error.message}")
+    context.try_agent("RabbitMQ", "rabbitmq", "grow", timeout=120)
 
 
 def resume_broker(context: NodeContext) -> None:

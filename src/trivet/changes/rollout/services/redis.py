@@ -9,7 +9,6 @@ from trivet.node.services.redis.roles import SWITCHOVER_ORDER
 
 
 def switch_over(context: NodeContext) -> None:
-    """Switch over each instance whose primary is on this node."""
     for instance in SWITCHOVER_ORDER:
         status = context.agent("redis", "status")["instances"][instance]
         if status["role"] == "master":

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.rollout.service_hooks import DRAIN_EXPIRES_SECONDS, NodeContext, ServiceHooks, Upgrade
-from trivet.errors import ChangeHalted, RemoteError
+from trivet.errors import ChangeHalted
 from trivet.node.services.search.command import SPREAD_SECONDS
 from trivet.node.specs.search import ENGINE, VERSION
 
@@ -25,11 +25,9 @@ def replicate_indices(context: NodeContext) -> None:
     """Replicate indices whose only copy is on this node, such as those created since the drain. Halt on failure."""
     if not context.others:
         return
-    try:
-        response = context.agent("search", "spread", timeout=SPREAD_SECONDS + 30)
-    except RemoteError as error:
-        # An unresponsive engine has nothing to replicate, and restarting the node is how it gets repaired.
-        context.tell(f"could not check for indices whose only copy is on this node: {error.message}")
+    # An unresponsive engine has nothing to replicate, and restarting the node is how it gets repaired.
+    failure = "could not check for indices whose only copy is on this node"
+    if not (response := context.try_agent(failure, "search", "spread", timeout=SPREAD_SECONDS + 30)):
         return
     if unreplicated := response["left"]:
         raise ChangeHalted(
@@ -42,13 +40,12 @@ def replicate_indices(context: NodeContext) -> None:
 
 def warm_up(context: NodeContext) -> None:
     """Run warm-up searches while the engine is still drained, then enable shard allocation."""
-    try:
-        response = context.agent("search", "warm", timeout=30)
+    # The health check that follows decides whether the engine is healthy.
+    if response := context.try_agent(
+        "warm-up failed, so the first searches will be slow", "search", "warm", timeout=30
+    ):
         first, last = response["first_ms"], response["last_ms"]
         context.tell(f"warmed up the search engine: first search {first:.0f} ms, last {last:.0f} ms")
-    except RemoteError as error:
-        # The health check that follows decides whether the engine is healthy.
-        context.tell(f"warm-up failed, so the first searches will be slow: {error.message}")
     # Replicas of small indices are allocated within seconds, so waiting here saves a health check.
     context.agent("search", "allocation", "all", "--wait", str(ALLOCATION_WAIT_SECONDS), timeout=60)
 
