@@ -82,7 +82,7 @@ def host() -> Iterator[str]:
 def checked(entry: dict[str, object], auth: dict[str, object]) -> None:
     """Check a repository with curl, as a build does."""
 
-    def asked(command: list[str], given: str) -> subprocess.CompletedProcess[str]:
+    def capture(command: list[str], given: str) -> subprocess.CompletedProcess[str]:
         assert "secret" not in " ".join(command), "other processes in the builder can read arguments"
         variables = {**os.environ, "no_proxy": "*"}
         return subprocess.run(command, input=given, capture_output=True, text=True, env=variables, check=False)
@@ -91,8 +91,8 @@ def checked(entry: dict[str, object], auth: dict[str, object]) -> None:
     work = SimpleNamespace(
         settings=BuildSettings(),
         application=SimpleNamespace(runtime="php", flavor="composer", dependencies={}),
-        text_of=lambda name: files.get(name, ""),
-        asked=asked,
+        read_source=lambda name: files.get(name, ""),
+        capture=capture,
         folder=Path("/nonexistent"),
     )
     check_credentials(work, {"COMPOSER_AUTH": json.dumps(auth)})
