@@ -115,36 +115,34 @@ def copy_member(
     entry = tarfile.TarInfo(name)
     entry.uname = entry.gname = "root"
     entry.mtime = BASE_MTIME
-    if member.isdir():
-        _reject_setuid(member, name)
-        entry.type, entry.mode = tarfile.DIRTYPE, 0o755
-        writer.addfile(entry)
-    elif member.issym():
+    if member.issym():
         entry.type, entry.mode = tarfile.SYMTYPE, 0o777
         entry.linkname = packed.links[name] = _relative_target(name, member.linkname)
         packed.files += 1
         writer.addfile(entry)
-    elif member.isreg():
-        _reject_setuid(member, name)
-        entry.mode = 0o755 if member.mode & 0o100 else 0o644
-        _copy_file(member, reader, entry, writer, rules, packed)
-    else:
+    elif not (member.isdir() or member.isreg()):
         raise BuildError(f"{_display_path(name)} is not allowed in a release: it is not a file, directory or symlink")
+    elif member.mode & SETUID:
+        raise BuildError(
+            f"{_display_path(name)} has the setuid or setgid bit (mode {member.mode & 0o7777:04o}), which is not"
+            f" allowed in a release; run chmod ug-s {_display_path(name)}"
+        )
+    elif member.isdir():
+        entry.type, entry.mode = tarfile.DIRTYPE, 0o755
+        writer.addfile(entry)
+    else:
+        entry.mode = 0o755 if member.mode & 0o100 else 0o644
+        packed.files += 1
+        packed.size_bytes += member.size
+        check_size(name, member.size, packed.size_bytes, rules)
+        stream = reader.extractfile(member)
+        assert stream is not None
+        _copy_file(stream, entry, writer, rules, packed)
 
 
 def _copy_file(
-    member: tarfile.TarInfo,
-    reader: tarfile.TarFile,
-    entry: tarfile.TarInfo,
-    writer: tarfile.TarFile,
-    rules: ArchiveRules,
-    packed: ArchiveSummary,
+    stream: IO[bytes], entry: tarfile.TarInfo, writer: tarfile.TarFile, rules: ArchiveRules, packed: ArchiveSummary
 ) -> None:
-    packed.files += 1
-    packed.size_bytes += member.size
-    check_size(entry.name, member.size, packed.size_bytes, rules)
-    stream = reader.extractfile(member)
-    assert stream is not None
     digest = hashlib.sha256()
     overlap = b""
     with tempfile.SpooledTemporaryFile(max_size=IN_MEMORY_BYTES) as content:
@@ -186,15 +184,6 @@ def _validate_name(name: str) -> str:
     if parts[0] != ROOT or ".." in parts or "" in parts:
         raise BuildError(f"the build archive contains {name!r}, which is outside the application")
     return "/".join(parts)
-
-
-def _reject_setuid(member: tarfile.TarInfo, name: str) -> None:
-    if member.mode & SETUID:
-        raise BuildError(
-            f"{_display_path(name)} has the setuid or setgid bit (mode {member.mode & 0o7777:04o}), "
-            "which is not allowed"
-            f" in a release; run chmod ug-s {_display_path(name)}"
-        )
 
 
 def _relative_target(name: str, target: str) -> str:

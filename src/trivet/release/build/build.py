@@ -5,8 +5,7 @@ from __future__ import annotations
 
 import hashlib
 import json
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
@@ -53,11 +52,11 @@ def release_name(tree_id: str, application: Application, settings: BuildSettings
         application.to_dict(),
         f"{application.runtime}:{application.version}",
         needs.image.digest,
-        dict(sorted(settings.variables.items())),
+        dict(settings.variables),
         _hash_secrets(settings.secrets),
         *([needs.nodejs_archive.version] if needs.nodejs_archive else []),
+        *magento.hash_inputs(application, settings),
     ]
-    parts += magento.hash_inputs(application, settings)
     digest = hashlib.sha256(json.dumps(parts, sort_keys=True).encode()).hexdigest()
     return f"{application.name}-{digest[:ID_DIGITS]}"
 
@@ -66,7 +65,7 @@ def _hash_secrets(secrets: Mapping[str, str]) -> str:
     """Hash the secrets with scrypt: release names are public and must not allow cheap guessing of a secret."""
     if not secrets:
         return ""
-    text = json.dumps(dict(sorted(secrets.items()))).encode()
+    text = json.dumps(dict(secrets), sort_keys=True).encode()
     return hashlib.scrypt(text, salt=b"trivet release", n=2**14, r=8, p=1, dklen=16).hex()
 
 
@@ -98,7 +97,8 @@ def build(
         log = Log(folder / LOG, output, Secrets(settings.secrets))
         version = f"{application.runtime}:{application.version}"
         log.line(f"Building application '{application.name}' (runtime type: {version}, tree: {contents.id[:7]})")
-        _warn_uncommitted(contents, log)
+        if contents.uncommitted:
+            log.warning(f"The build includes uncommitted changes: {abbreviate(contents.uncommitted, limit=3)}")
         if store.has(name) and not settings.rebuild:
             try:
                 existing = store.get(name)
@@ -109,31 +109,22 @@ def build(
                 log.step("Reusing existing build for this tree ID")
                 log.close()
                 return existing
-        with _log_failure(log, store, folder, name):
-            manifest = _create_release(
-                _BuildJob(tree, contents, application, settings, name, folder, log, store), cache
-            )
+        job = _BuildJob(tree, contents, application, settings, name, folder, log, store)
+        try:
+            manifest = _create_release(job, cache)
+        except BuildError as error:
+            log.line(f"E: Error building project: {error.message}")
+            log_path = store.keep_log(folder, name)
+            raise BuildError(error.message, error.next_command or f"less {log_path}") from error
+        except TrivetError as error:
+            log.line(f"E: {error.message}")
+            raise
+        finally:
+            log.close()
         release = store.publish(folder, manifest["release"], manifest)
         if release.name != name:
             store.supersede(name, release.name)
         return release
-
-
-@contextmanager
-def _log_failure(log: Log, store: Store, folder: Path, name: str) -> Iterator[None]:
-    """Log any error; for a BuildError, save the log and name its path in the error."""
-    try:
-        yield
-    except BuildError as error:
-        log.line(f"E: Error building project: {error.message}")
-        log.close()
-        log_path = store.keep_log(folder, name)
-        raise BuildError(error.message, error.next_command or f"less {log_path}") from error
-    except TrivetError as error:
-        log.line(f"E: {error.message}")
-        raise
-    finally:
-        log.close()
 
 
 @dataclass(frozen=True)
@@ -178,7 +169,7 @@ def _splice_release(job: _BuildJob, base: Release, changed: Mapping[str, str | N
     """
     from trivet.release.build import sbom
 
-    rules = _archive_rules(job.application, job.settings)
+    rules = _archive_rules(job)
     packed = splice(base.archive, job.folder / ARCHIVE, job.files, changed, rules, verbatim.derived_paths(changed))
     job.log.step(f"Reusing the build of {base.name} with {abbreviate(sorted(changed), limit=3)}")
     manifest = _manifest(job, packed, base.manifest["built_with"])
@@ -218,7 +209,7 @@ def _build_in_container(job: _BuildJob, cache: Path) -> dict[str, Any]:
         _run_hook(work)
         magento.after_hook(work)
         reject_pointers(work, lfs_pointers)
-        packed = _pack_application(work, job.folder / ARCHIVE, sbom.PACKAGE_FILES)
+        packed = _pack_application(work, job.folder / ARCHIVE, _archive_rules(job, sbom.PACKAGE_FILES))
         debian_packages = container.check_output(sbom.DEBIAN_QUERY)
     log.step("Beaming package to its final destination.")
     manifest = _manifest(job, packed, {"image": needs.image.alias, "packages": _tool_versions(debian_packages, needs)})
@@ -247,11 +238,6 @@ def _manifest(job: _BuildJob, packed: ArchiveSummary, built_with: Mapping[str, A
     }
 
 
-def _warn_uncommitted(contents: Contents, log: Log) -> None:
-    if contents.uncommitted:
-        log.warning(f"The build includes uncommitted changes: {abbreviate(contents.uncommitted, limit=3)}")
-
-
 def _configure(work: BuildContext) -> dict[str, str]:
     """Write the PHP and shell configuration into the builder, and return the build's environment variables."""
     work.log.step("Generating runtime configuration.")
@@ -274,23 +260,21 @@ def _run_hook(work: BuildContext) -> None:
         return
     work.log.step("Executing build hook...")
     work.builder.write(HOOK, script)
-    status = work.run(["sh", HOOK])
-    if status != 0:
+    if status := work.run(["sh", HOOK]):
         raise BuildError(f"The build hook failed with status code {status}. Aborted build.")
 
 
-def _archive_rules(application: Application, settings: BuildSettings, keep: Sequence[str] = ()) -> ArchiveRules:
+def _archive_rules(job: _BuildJob, keep: Sequence[str] = ()) -> ArchiveRules:
     return ArchiveRules(
-        secrets=Secrets(settings.secrets),
-        mounts=[mount.path for mount in application.mounts],
-        largest_bytes=settings.largest_bytes,
-        largest_file_bytes=settings.largest_file_bytes,
+        secrets=Secrets(job.settings.secrets),
+        mounts=[mount.path for mount in job.application.mounts],
+        largest_bytes=job.settings.largest_bytes,
+        largest_file_bytes=job.settings.largest_file_bytes,
         keep=keep,
     )
 
 
-def _pack_application(work: BuildContext, archive: Path, keep: Sequence[str]) -> ArchiveSummary:
-    rules = _archive_rules(work.application, work.settings, keep)
+def _pack_application(work: BuildContext, archive: Path, rules: ArchiveRules) -> ArchiveSummary:
     # Background processes started by a hook could still be writing files.
     work.builder.kill_processes()
     check_result(work, rules)
@@ -300,7 +284,6 @@ def _pack_application(work: BuildContext, archive: Path, keep: Sequence[str]) ->
 
 
 def _tool_versions(debian_packages: str, needs: BuilderSpec) -> dict[str, str]:
-    """Return the installed versions of PHP, Composer, Node.js and npm."""
     reported = ("composer", "nodejs", "npm", f"php{needs.php}-cli")
     rows = (line.split() for line in debian_packages.splitlines())
     versions = {name: version for name, version, _architecture in rows if name in reported}

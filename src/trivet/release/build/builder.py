@@ -35,20 +35,14 @@ class Builder:
         self.name = name
 
     def execute(
-        self,
-        command: Iterable[str],
-        *,
-        out: Callable[[str], None],
-        err: Callable[[str], None],
-        seconds: float,
-        user: int = USER_ID,
+        self, command: Iterable[str], *, out: Callable[[str], None], err: Callable[[str], None], seconds: float
     ) -> int:
         """Run a command in /app, pass each stdout line to ``out`` and stderr line to ``err``, and return the exit code.
 
         Raises:
             BuildError: The command was killed because it ran longer than ``seconds``.
         """
-        with spawn(self._command(command, user), stderr=subprocess.PIPE) as process:
+        with spawn(self._command(command, USER_ID), stderr=subprocess.PIPE) as process:
             assert process.stdout is not None and process.stderr is not None
             lines = {process.stdout.fileno(): LineSplitter(out), process.stderr.fileno(): LineSplitter(err)}
             if not _forward_output(lines, time.monotonic() + seconds):
@@ -66,14 +60,8 @@ class Builder:
 
     def write(self, path: str, text: str, *, mode: str = "0400", owner: int = USER_ID) -> None:
         """Write a file in the builder. The text goes through stdin, so it does not appear in the process list."""
-        run(
-            [
-                *("incus", "file", "push", "-q", "-p", "--uid", str(owner), "--gid", str(owner), "--mode", mode),
-                *("-", f"{self.name}{path}"),
-            ],
-            stdin=text,
-            own_session=True,
-        )
+        options = ["--uid", str(owner), "--gid", str(owner), "--mode", mode]
+        run(["incus", "file", "push", "-q", "-p", *options, "-", f"{self.name}{path}"], stdin=text, own_session=True)
 
     def copy_files(self, folder: Path, files: Iterable[str]) -> None:
         """Copy files from this machine to /app, owned by the build user."""
@@ -130,8 +118,7 @@ def _forward_output(lines: Mapping[int, LineSplitter], deadline: float) -> bool:
             if remaining <= 0:
                 return False
             for key, _events in selector.select(remaining):
-                chunk = os.read(key.fd, 65536)
-                if chunk:
+                if chunk := os.read(key.fd, 65536):
                     lines[key.fd].feed(chunk)
                 else:
                     lines[key.fd].close()

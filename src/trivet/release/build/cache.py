@@ -17,7 +17,7 @@ from trivet.release.build.settings import BuildSettings
 
 @contextmanager
 def locked_cache(settings: BuildSettings, application: str, on_wait: Callable[[], None]) -> Iterator[Path]:
-    """Lock and yield an application's cache directory; call ``waiting`` once if another build holds the lock."""
+    """Lock and yield an application's cache directory; call ``on_wait`` once if another build holds the lock."""
     folder = settings.cache / settings.project / application
     with locked(folder.with_suffix(".lock"), on_wait):
         # Files written by root in a builder belong to root on the host, so keep other users out.

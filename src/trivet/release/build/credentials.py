@@ -17,7 +17,8 @@ from trivet.errors import BuildError
 from trivet.release.build.context import BuildContext
 from trivet.release.build.recipe import uses_composer
 from trivet.release.project.findings import Report
-from trivet.release.project.shop.files import Files
+from trivet.release.project.literals import double_quoted
+from trivet.release.project.shop.files import Files, as_dict
 from trivet.release.project.shop.packages import is_vendored
 
 AUTH_FILE, AUTH_VARIABLE, PROJECT_FILE = "auth.json", "COMPOSER_AUTH", "composer.json"
@@ -89,9 +90,8 @@ def check_credentials(work: BuildContext, environment: Mapping[str, str]) -> Non
     problems = [
         _check_repository(work, item, item.credential or by_host.get(item.host)) for item in parse_repositories(project)
     ]
-    failures = [problem for problem in problems if problem]
-    if failures:
-        raise BuildError(f"composer.json: {'; '.join(failures)}. Aborted build.")
+    if failures := "; ".join(filter(None, problems)):
+        raise BuildError(f"composer.json: {failures}. Aborted build.")
 
 
 def parse_repositories(text: str) -> tuple[Repository, ...]:
@@ -111,48 +111,40 @@ def _parse_repository(entry: Mapping[str, Any]) -> Repository:
     parts = urlsplit(str(entry["url"]).rstrip("/"))
     userinfo, _, host = parts.netloc.rpartition("@")
     url = urlunsplit(parts._replace(netloc=host))
-    options = entry.get("options")
-    if isinstance(options, dict) and options:
-        http = options.get("http")
-        headers = http.get("header") if isinstance(http, dict) and options.keys() == {"http"} else None
+    if options := as_dict(entry.get("options")):
+        headers = as_dict(options["http"]).get("header") if options.keys() == {"http"} else None
         return Repository(url, Credential(PROJECT_FILE, _header_options(headers)))
     return Repository(url, Credential(PROJECT_FILE, _curl_option("user", unquote(userinfo))) if userinfo else None)
 
 
 def parse_credentials(sources: Mapping[str, str]) -> dict[str, Credential]:
     """Return credentials by host, from Composer JSON texts keyed by source name. Later sources take precedence."""
-    by_host: dict[str, Credential] = {}
-    for source, text in sources.items():
-        for host, option in _curl_options(_parse_json(source, text)):
-            by_host[host] = Credential(source, option)
-    return by_host
+    return {
+        host: Credential(source, option)
+        for source, text in sources.items()
+        for host, option in _curl_options(_parse_json(source, text))
+    }
 
 
 def _curl_options(auth: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     """Yield (host, curl options) in Composer's order; later methods take precedence."""
     for name in auth.keys() - {*HEADER_METHODS}:
-        for host, _ in _method_entries(auth, name):
+        for host in as_dict(auth[name]):
             yield host, ""
-    for host, token in _method_entries(auth, "gitlab-oauth"):
+    for host, token in as_dict(auth.get("gitlab-oauth")).items():
         yield host, _login_option(token.get("token") if isinstance(token, dict) else token, "oauth2")
-    for host, token in _method_entries(auth, "gitlab-token"):
+    for host, token in as_dict(auth.get("gitlab-token")).items():
         if isinstance(token, dict):
             yield host, _login_option(token.get("username"), str(token.get("token", "private-token")))
         else:
             yield host, _login_option(token, "private-token")
-    for host, pair in _method_entries(auth, "http-basic"):
+    for host, pair in as_dict(auth.get("http-basic")).items():
         if isinstance(pair, dict):
             yield host, _login_option(pair.get("username", ""), str(pair.get("password", "")))
-    for host, token in _method_entries(auth, "bearer"):
+    for host, token in as_dict(auth.get("bearer")).items():
         yield host, _curl_option("header", f"Authorization: Bearer {token}")
-    for host, headers in _method_entries(auth, "custom-headers"):
+    for host, headers in as_dict(auth.get("custom-headers")).items():
         yield host, _header_options(headers)
-
-
-def _method_entries(auth: Mapping[str, Any], name: str) -> Iterator[tuple[str, Any]]:
-    table = auth.get(name)
-    if isinstance(table, dict):
-        yield from table.items()
 
 
 def _login_option(user: Any, password: str) -> str:
@@ -168,8 +160,7 @@ def _header_options(headers: Any) -> str:
 
 
 def _curl_option(name: str, value: str) -> str:
-    quoted = value.replace("\\", "\\\\").replace('"', '\\"')
-    return f'{name} = "{quoted}"\n'
+    return f"{name} = {double_quoted(value)}\n"
 
 
 def _parse_json(source: str, text: str) -> dict[str, Any]:
@@ -193,21 +184,21 @@ def _check_repository(work: BuildContext, repository: Repository, credential: Cr
             *("curl", "--silent", "--show-error", "--location", "--output", "/dev/null", "--config", "-"),
             *("--max-time", str(REQUEST_TIMEOUT_SECONDS), "--write-out", "%{http_code}", repository.index),
         ],
-        credential.option if credential is not None else "",
+        credential.option if credential else "",
     )
     if result.returncode != 0:
         last_line = result.stderr.strip().splitlines()[-1:] or [f"curl exited with code {result.returncode}"]
         return f"the repository {url} cannot be reached from the builder ({last_line[0]})"
     status = int(result.stdout)
-    if credential is not None and not credential.option:
+    if credential and not credential.option:
         return ""
-    if status in AUTH_FAILURE_CODES and credential is None:
+    if status in AUTH_FAILURE_CODES:
+        if credential:
+            return f"the repository {url} rejected the credentials for {host} from {credential.source} ({status})"
         return (
             f"the repository {url} requires credentials ({status}), but neither {AUTH_FILE} nor {AUTH_VARIABLE} has any"
             f" for {host}"
         )
-    if status in AUTH_FAILURE_CODES and credential is not None:
-        return f"the repository {url} rejected the credentials for {host} from {credential.source} ({status})"
     if status >= 400:
         return f"the repository {url} did not return packages.json ({status})"
     return ""

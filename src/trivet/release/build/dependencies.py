@@ -30,7 +30,9 @@ def install_dependencies(work: BuildContext) -> None:
         if language == "php":
             _install_php_tools(work, tools)
         elif language == "nodejs":
-            _install_node_tools(work, tools)
+            packages = [f"{name}@{version}" for name, version in tools.items()]
+            command = ["npm", "install", "--global", "--no-audit", "--no-fund", "--no-progress", *packages]
+            _install(work, command, f"dependencies.nodejs: installing {', '.join(packages)}")
         else:
             work.log.warning(f"dependencies.{language} is not supported; continuing without it")
 
@@ -56,7 +58,6 @@ def _constraints(tools: Any) -> dict[str, str]:
 
 
 def _install_php_tools(work: BuildContext, tools: dict[str, str]) -> None:
-    tools = dict(tools)
     constraint = tools.pop(COMPOSER, None)
     if constraint is not None and not _has_composer(work, constraint):
         tools[COMPOSER] = constraint
@@ -76,14 +77,7 @@ def _has_composer(work: BuildContext, constraint: str) -> bool:
     return True
 
 
-def _install_node_tools(work: BuildContext, tools: dict[str, str]) -> None:
-    packages = [f"{name}@{version}" for name, version in tools.items()]
-    command = ["npm", "install", "--global", "--no-audit", "--no-fund", "--no-progress", *packages]
-    _install(work, command, f"dependencies.nodejs: installing {', '.join(packages)}")
-
-
 def _install(work: BuildContext, command: list[str], description: str) -> None:
-    status = work.run(command)
-    if status != 0:
+    if status := work.run(command):
         offline = "" if work.settings.network else " (the build setting `network` is off)"
         raise BuildError(f"{description} failed with status code {status}{offline}. Aborted build.")

@@ -24,7 +24,6 @@ done
 
 
 def find_pointers(folder: Path, files: Iterable[str]) -> tuple[str, ...]:
-    """Return those of ``files`` that are Git LFS pointers."""
     return tuple(name for name in files if _is_pointer(folder / name))
 
 
@@ -45,11 +44,8 @@ def reject_pointers(work: BuildContext, pointer_files: Sequence[str]) -> None:
     """Raise BuildError if any of the tree's pointers remain in the builder after the build hook."""
     # The script reads one name per line, so unprintable names cannot be checked and count as remaining.
     printable = [name for name in pointer_files if name.isprintable()]
-    output = (
-        work.builder.run_script(LIST_POINTERS_SCRIPT, "".join(f"{name}\n" for name in printable)).stdout
-        if printable
-        else ""
-    )
+    names = "".join(f"{name}\n" for name in printable)
+    output = work.builder.run_script(LIST_POINTERS_SCRIPT, names).stdout if names else ""
     if remaining := [*(name for name in pointer_files if name not in printable), *output.splitlines()]:
         raise BuildError(
             f"The build contains Git LFS pointers instead of files: {abbreviate(remaining, limit=3)}. "

@@ -25,18 +25,15 @@ class Log:
         self._stream: TextIO = file.open("w", encoding="utf-8")
 
     def line(self, text: str) -> None:
-        """Log an unindented line."""
         masked = self._secrets.masked(text)
         self._stream.write(masked + "\n")
         self._stream.flush()
         self._output(masked)
 
     def step(self, text: str) -> None:
-        """Log the start of a step."""
         self.line(f"  {text}")
 
     def stdout(self, text: str) -> None:
-        """Log a line of a program's stdout."""
         self.line(f"    {text}")
 
     def warning(self, text: str) -> None:
@@ -67,7 +64,6 @@ class LineSplitter:
         self._append(rest)
 
     def end(self) -> None:
-        """Emit the buffered line."""
         if self._is_too_long:
             self._on_line(f"(a line of more than {MAX_LINE_BYTES} bytes was omitted)")
         else:

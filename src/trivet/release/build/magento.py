@@ -42,7 +42,6 @@ DATABASE_XML = r"""<?xml version="1.0"?>
 
 
 def hash_inputs(application: Application, settings: BuildSettings) -> list[str]:
-    """Return the Magento-specific inputs to the release name hash."""
     parts = [f"mariadb {settings.unlisted_database}"] if settings.unlisted_database else []
     if uses_recipe(application):
         parts.append(hashlib.sha256(b"".join((PACKAGE / name).read_bytes() for name in BUILD_SOURCES)).hexdigest())

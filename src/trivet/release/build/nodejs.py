@@ -32,7 +32,6 @@ MIRROR_HINT = "set nodejs_mirror in the inventory to a mirror of the Node.js dow
 
 
 def install_nodejs(work: BuildContext, archive: Archive) -> None:
-    """Install a Node.js archive in the builder, downloading it first if needed."""
     path = cached_archive(archive, work.settings, work.log.step)
     work.log.step(f"Installing Node.js {archive.version}.")
     copy = f"/var/tmp/{path.name}"

@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
 from dataclasses import dataclass
 
 from trivet.containers.image import Recipe
@@ -13,7 +12,6 @@ from trivet.model.package_sources import php_versions
 from trivet.node.specs import debian, magento
 from trivet.node.specs import php as table
 from trivet.node.specs.php import BY_KEY as BY_KEY
-from trivet.node.specs.php import MAGENTO_EXTENSIONS as MAGENTO_EXTENSIONS
 from trivet.node.specs.php import Availability
 from trivet.release.build.settings import BuildSettings, PackageSource
 from trivet.release.project import nodejs
@@ -106,35 +104,24 @@ def builder_spec(application: Application, settings: BuildSettings) -> BuilderSp
 
 def _debian_release(application: Application, settings: BuildSettings) -> debian.Release:
     """Return the Debian release that provides the application's runtime, which is also the one that its nodes run."""
-    version, source = application.version, settings.php_source
-    if application.runtime == "php":
-        if source is not None and version in php_versions(supplied := _release_of_source(source), source):
-            return supplied
-        debian_release = debian.release_where(lambda release: release.php == version)
-        choices = _format_choices("php", lambda release: release.php)
-        hint = ", or set `php_source` in the inventory to a source that has it"
-    elif application.runtime == "nodejs":
-        debian_release = debian.release_where(lambda release: release.nodejs == version.split(".")[0])
-        choices, hint = _format_choices("nodejs", lambda release: release.nodejs), ""
+    runtime, version, source = application.runtime, application.version, settings.php_source
+    if runtime == "php":
+        if source is not None:
+            if source.suite not in debian.RELEASES:
+                raise BuildError(f"php_source: suite must be {' or '.join(debian.RELEASES)}, not {source.suite!r}")
+            if version in php_versions(supplied := debian.RELEASES[source.suite], source):
+                return supplied
+        wanted, hint = version, ", or set `php_source` in the inventory to a source that has it"
+    elif runtime == "nodejs":
+        wanted, hint = version.split(".")[0], ""
     else:
         return debian.DEFAULT
-    if debian_release is None:
-        raise BuildError(
-            f"{application.file}: type: `{application.runtime}:{version}` is not in any supported Debian release;"
-            f" write {choices}{hint}"
-        )
-    return debian_release
-
-
-def _format_choices(runtime: str, version: Callable[[debian.Release], str]) -> str:
-    """List the available ``type`` values of a runtime, for an error message."""
-    return " or ".join(f"`type: {runtime}:{version(release)}`" for release in debian.RELEASES.values())
-
-
-def _release_of_source(source: PackageSource) -> debian.Release:
-    if source.suite not in debian.RELEASES:
-        raise BuildError(f"php_source: suite must be {' or '.join(debian.RELEASES)}, not {source.suite!r}")
-    return debian.RELEASES[source.suite]
+    if found := debian.release_where(lambda release: getattr(release, runtime) == wanted):
+        return found
+    choices = " or ".join(f"`type: {runtime}:{getattr(release, runtime)}`" for release in debian.RELEASES.values())
+    raise BuildError(
+        f"{application.file}: type: `{runtime}:{version}` is not in any supported Debian release; write {choices}{hint}"
+    )
 
 
 def _required_source(

@@ -35,9 +35,7 @@ def generate(release: str, tree_id: str, files: Mapping[str, bytes], debian_pack
     components = {
         component.bom_ref.value: component for component in (*_composer_components(files), *_npm_components(files))
     }
-    for component in components.values():
-        bom.components.add(component)
-    for component in _debian_components(debian_packages):
+    for component in (*components.values(), *_debian_components(debian_packages)):
         bom.components.add(component)
     bom.register_dependency(application, components.values())
     with warnings.catch_warnings():
@@ -103,6 +101,6 @@ def _component(purl: PackageURL, part: str) -> Component:
 def _parse_json(content: bytes) -> Any:
     """Parse JSON; return None if the content is empty or invalid."""
     try:
-        return json.loads(content) if content else None
+        return json.loads(content)
     except ValueError:
         return None

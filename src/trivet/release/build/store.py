@@ -8,6 +8,7 @@ import json
 import os
 import shutil
 import time
+from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
@@ -144,11 +145,11 @@ class Store:
             in_use: Names of releases that are never removed.
             seconds: Also retain releases built or deployed within this many seconds.
         """
-        counts: dict[str, int] = {}
+        counts: Counter[str] = Counter()
         removed = []
         cutoff = time.time() - seconds
         for release in self.list():
-            counts[release.application] = counts.get(release.application, 0) + 1
+            counts[release.application] += 1
             surplus = counts[release.application] > most and release.name not in in_use
             # A deploy writes the project files into the directory, which updates its mtime.
             if surplus and release.directory.stat().st_mtime <= cutoff:

@@ -10,7 +10,7 @@ import subprocess
 import tempfile
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from trivet.errors import InputError
@@ -128,14 +128,10 @@ def tree_of_commit(repository: Path, ref: str) -> Iterator[Tree]:
         files.mkdir()
         environment = {**quarantine, "GIT_INDEX_FILE": f"{scratch}/index"}
         _git(["read-tree", commit], repository, environment)
-        listing = _git(["ls-files", "--stage", "-z"], repository, environment)
-        _reject_submodules(listing)
-        _git(
-            [f"--git-dir={git_directory}", f"--work-tree={files}", "checkout-index", "--all", "--quiet"],
-            files,
-            environment,
-        )
-        _reject_external_links(files, listing)
+        blobs = _staged_blobs(repository, environment)
+        options = [f"--git-dir={git_directory}", f"--work-tree={files}"]
+        _git([*options, "checkout-index", "--all", "--quiet"], files, environment)
+        _reject_external_links(files, blobs)
         yield Tree(files, commit)
 
 
@@ -143,11 +139,10 @@ def _work_tree_contents(directory: Path, folder: Path, commit: str | None, scrat
     """List a work tree's files using a temporary index and object store, leaving the repository unchanged."""
     objects = scratch / "objects"
     objects.mkdir()
-    repository_objects = _git_path(directory, "objects")
     environment = {
         "GIT_INDEX_FILE": str(scratch / "index"),
         "GIT_OBJECT_DIRECTORY": str(objects),
-        "GIT_ALTERNATE_OBJECT_DIRECTORIES": str(repository_objects),
+        "GIT_ALTERNATE_OBJECT_DIRECTORIES": str(_git_path(directory, "objects")),
         "GIT_CONFIG_COUNT": str(len(DISABLED_GIT_SETTINGS)),
         **{f"GIT_CONFIG_KEY_{number}": name for number, name in enumerate(DISABLED_GIT_SETTINGS)},
         **{f"GIT_CONFIG_VALUE_{number}": "false" for number in range(len(DISABLED_GIT_SETTINGS))},
@@ -158,11 +153,15 @@ def _work_tree_contents(directory: Path, folder: Path, commit: str | None, scrat
         shutil.copy2(index, scratch / "index")
         _clear_skip_flags(directory, folder, environment)
     _git(["add", "--all", "--", "."], directory, environment)
-    contents = _index_contents(folder, environment)
-    if commit is None:
-        return contents
-    changed = _git(["diff-index", "--cached", "--name-only", "-z", "--relative", commit], folder, environment)
-    return replace(contents, uncommitted=tuple(name for name in changed.split("\0") if name))
+    blobs = _staged_blobs(folder, environment)
+    if not blobs:
+        raise InputError(f"{folder} has no files to build")
+    prefix = _git(["rev-parse", "--show-prefix"], folder, environment).rstrip("\n")
+    object_id = _git(["write-tree", *([f"--prefix={prefix}"] if prefix else [])], folder, environment)
+    changed = ""
+    if commit is not None:
+        changed = _git(["diff-index", "--cached", "--name-only", "-z", "--relative", commit], folder, environment)
+    return Contents(object_id.strip(), tuple(blobs), tuple(filter(None, changed.split("\0"))), blobs)
 
 
 def _clear_skip_flags(directory: Path, folder: Path, environment: Mapping[str, str]) -> None:
@@ -198,23 +197,15 @@ def _directory_contents(folder: Path) -> Contents:
     return Contents(object_id, tuple(blobs), (), blobs)
 
 
-def _index_contents(folder: Path, environment: Mapping[str, str]) -> Contents:
-    listing = _git(["ls-files", "--stage", "-z"], folder, environment)
-    _reject_submodules(listing)
+def _staged_blobs(directory: Path, environment: Mapping[str, str]) -> dict[str, str]:
+    """Return the mode and blob id of each file in the index. Reject submodules, which would be built empty."""
+    listing = _git(["ls-files", "--stage", "-z"], directory, environment)
     entries = (entry.partition("\t") for entry in listing.split("\0") if entry)
     blobs = {name: staged.rpartition(" ")[0] for staged, _, name in entries}
-    if not blobs:
-        raise InputError(f"{folder} has no files to build")
-    prefix = _git(["rev-parse", "--show-prefix"], folder, environment).rstrip("\n")
-    object_id = _git(["write-tree", *([f"--prefix={prefix}"] if prefix else [])], folder, environment)
-    return Contents(object_id.strip(), tuple(blobs), (), blobs)
-
-
-def _reject_submodules(listing: str) -> None:
-    """Raise InputError if the output of ``git ls-files --stage -z`` lists a submodule, which would be built empty."""
-    for entry in listing.split("\0"):
-        if entry.startswith(SUBMODULE_MODE):
-            raise _submodule_error(entry.partition("\t")[2])
+    for name, blob in blobs.items():
+        if blob.startswith(SUBMODULE_MODE):
+            raise _submodule_error(name)
+    return blobs
 
 
 def _submodule_error(name: str) -> InputError:
@@ -224,16 +215,13 @@ def _submodule_error(name: str) -> InputError:
     )
 
 
-def _reject_external_links(files: Path, listing: str) -> None:
+def _reject_external_links(files: Path, blobs: Mapping[str, str]) -> None:
     """Raise InputError if a symlink in the checkout points to a file elsewhere on this machine.
 
     Dangling symlinks, such as those into ``/app``, are harmless.
     """
     root = files.resolve()
-    for entry in listing.split("\0"):
-        if not entry.startswith(SYMLINK_MODE):
-            continue
-        name = entry.partition("\t")[2]
+    for name in (name for name, blob in blobs.items() if blob.startswith(SYMLINK_MODE)):
         target = os.path.realpath(files / name)
         if os.path.lexists(target) and not Path(target).is_relative_to(root):
             raise InputError(f"{name} is a link to a path outside the repository", f"git rm {name}, and commit a file")
@@ -302,9 +290,7 @@ def _checked_output(result: subprocess.CompletedProcess[bytes], directory: Path)
     if result.returncode == 0:
         return os.fsdecode(result.stdout)
     stderr_lines = os.fsdecode(result.stderr).strip().splitlines()
-    trust_command = next((line.strip() for line in stderr_lines if line.strip().startswith(TRUST_COMMAND)), None)
-    if trust_command is not None:
-        raise InputError(
-            f"{directory} belongs to another user; Git reads it only if you mark it as safe", trust_command
-        )
+    for line in map(str.strip, stderr_lines):
+        if line.startswith(TRUST_COMMAND):
+            raise InputError(f"{directory} belongs to another user; Git reads it only if you mark it as safe", line)
     raise InputError(f"git {result.args[1]} failed in {directory}: {' / '.join(stderr_lines[-3:])}")

@@ -30,7 +30,7 @@ def tree_id(folder: Path, submodules: list[str]) -> tuple[str | None, dict[str, 
         digest = _hash_directory(folder, "", blobs, submodules)
     except OSError as error:
         raise InputError(f"{error.filename or folder} cannot be read: {error.strerror}") from error
-    return (digest.hex() if digest is not None else None), dict(sorted(blobs.items()))
+    return (digest.hex() if digest else None), dict(sorted(blobs.items()))
 
 
 def _hash_directory(path: Path, prefix: str, blobs: dict[str, str], submodules: list[str]) -> bytes | None:
@@ -38,24 +38,23 @@ def _hash_directory(path: Path, prefix: str, blobs: dict[str, str], submodules: 
     entries: list[tuple[bytes, bytes, bytes]] = []
     with os.scandir(path) as children:
         for entry in children:
-            name = os.fsencode(entry.name)
+            name, child = os.fsencode(entry.name), path / entry.name
             if entry.is_dir(follow_symlinks=False):
                 if entry.name == ".git":
                     continue
-                subdirectory = path / entry.name
-                if (subdirectory / ".git").exists():
+                if (child / ".git").exists():
                     submodules.append(prefix + entry.name)
-                if (digest := _hash_directory(subdirectory, f"{prefix}{entry.name}/", blobs, submodules)) is not None:
+                if digest := _hash_directory(child, f"{prefix}{entry.name}/", blobs, submodules):
                     entries.append((name, DIRECTORY, digest))
                 continue
             if entry.is_symlink():
-                entries.append((name, LINK, _hash_object(b"blob", os.fsencode((path / entry.name).readlink()))))
+                mode, digest = LINK, _hash_object(b"blob", os.fsencode(child.readlink()))
             elif entry.is_file():
-                executable = entry.stat().st_mode & stat.S_IXUSR
-                entries.append((name, EXECUTABLE if executable else FILE, _hash_file(path / entry.name)))
+                mode, digest = EXECUTABLE if entry.stat().st_mode & stat.S_IXUSR else FILE, _hash_file(child)
             else:
                 continue
-            blobs[prefix + entry.name] = f"{entries[-1][1].decode()} {entries[-1][2].hex()}"
+            entries.append((name, mode, digest))
+            blobs[prefix + entry.name] = f"{mode.decode()} {digest.hex()}"
     if not entries:
         return None
     # Git sorts a directory as if its name ended with a slash.
@@ -72,7 +71,6 @@ def _hash_file(path: Path) -> bytes:
 
 
 def blob_id(content: bytes) -> str:
-    """Return the Git blob id of a file's content."""
     return _hash_object(b"blob", content).hex()
 
 

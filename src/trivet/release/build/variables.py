@@ -16,9 +16,9 @@ from typing import Any
 from trivet.release.build.recipe import HOME, USER
 from trivet.release.build.settings import BuildSettings
 from trivet.release.project.application import Application
-from trivet.release.project.variables import ENVIRONMENT, INI
+from trivet.release.project.literals import double_quoted
+from trivet.release.project.variables import ENVIRONMENT, INI, PLATFORM_PREFIXES, for_php
 
-PREFIXES = ("MAGENTO_CLOUD_", "PLATFORM_")
 CA_BUNDLE = "/etc/ssl/certs/ca-certificates.crt"
 CACHE = "/cache"
 """Mount point of the persistent build cache in a builder."""
@@ -55,7 +55,7 @@ def build_environment(application: Application, settings: BuildSettings, tree_id
         "COMPOSER_CACHE_DIR": f"{CACHE}/composer",
         "npm_config_cache": f"{CACHE}/npm",
         "npm_config_prefix": f"{HOME}/.npm-global",
-        **{prefix + name: value for prefix in PREFIXES for name, value in cloud.items()},
+        **{prefix + name: value for prefix in PLATFORM_PREFIXES for name, value in cloud.items()},
         **application.environment,
         **{name.removeprefix(ENVIRONMENT): value for name, value in variables.items() if not name.startswith(INI)},
     }
@@ -83,30 +83,14 @@ def describe_application(application: Application) -> dict[str, Any]:
 
 
 def render_ini(application: Application, settings: BuildSettings) -> str:
-    """Return the PHP settings of the application and the build in php.ini format."""
-    variables = {**settings.variables, **settings.secrets}
-    php_settings = {
-        **application.ini,
-        **{name.removeprefix(INI): value for name, value in variables.items() if name.startswith(INI)},
-    }
-    return "".join(f"{name} = {_quoted(value)}\n" for name, value in php_settings.items())
+    php_settings = {**application.ini, **for_php({**settings.variables, **settings.secrets})}
+    return "".join(f"{name} = {double_quoted(value)}\n" for name, value in php_settings.items())
 
 
 def render_exports(environment: Mapping[str, str]) -> str:
-    """Return a ``sh`` script that exports the variables."""
-    return "".join(
-        f"export {name}={shlex.quote(value)}\n" for name, value in environment.items() if _is_variable_name(name)
-    )
+    names = (name for name in environment if name.isascii() and name.isidentifier())
+    return "".join(f"export {name}={shlex.quote(environment[name])}\n" for name in names)
 
 
 def encode_json(value: Any) -> str:
-    """Return a value as base64-encoded JSON."""
     return base64.b64encode(json.dumps(value).encode()).decode()
-
-
-def _quoted(value: str) -> str:
-    return '"' + value.replace("\\", "\\\\").replace('"', '\\"') + '"'
-
-
-def _is_variable_name(name: str) -> bool:
-    return name.isascii() and name.isidentifier()

@@ -11,17 +11,17 @@ from functools import cached_property
 from typing import Any
 
 from trivet.release.project import cron, keys
-from trivet.release.project.findings import Report, did_you_mean
+from trivet.release.project.findings import Report, did_you_mean, unknown
+from trivet.release.project.literals import INI_NAME, php_size_warning
 from trivet.release.project.locations import normalize_path, read_locations
-from trivet.release.project.reader import Leaf, Table, to_plain
+from trivet.release.project.reader import Leaf, Listing, Table, is_null, to_plain
 from trivet.release.project.section import Section, as_text, as_written
 from trivet.release.project.services import is_older, read_disk
-from trivet.release.project.sizes import php_size_warning
 from trivet.user_input import describe_character, find_invisible
 
 RUNTIMES = ("php", "nodejs")
 UNSUPPORTED_RUNTIMES = ("dotnet", "elixir", "golang", "java", "lisp", "python", "ruby", "rust")
-OLDEST_PHP = (8, 1)
+OLDEST_PHP = "8.1"
 FLAVORS = ("none", "composer", "default")
 SOURCES = ("shared", "local", "service", "tmp", "storage", "instance")
 MAX_CRON_SECONDS = 86400
@@ -109,7 +109,6 @@ class Application:
         return {mount.path: mount for mount in self.mounts}
 
     def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
         data = asdict(self)
         for item in (*data["relationships"], *data["mounts"]):
             del item["line"]
@@ -127,21 +126,18 @@ def read_application(
         path: Keys that lead to ``table`` within the file.
         name: Default for the ``name`` key.
     """
-    top = Section(table, file, path, report)
+    top = Section(table, file, report, path)
     top.check_keys(keys.APPLICATION)
     name = _read_name(top, name)
     runtime, version = _read_type(top)
     top.deployed = runtime != "nodejs"
-    variables = top.section("variables")
-    variables.check_keys(keys.VARIABLES)
-    runtime_section = top.section("runtime")
-    runtime_section.check_keys(keys.RUNTIME)
-    source = top.section("source")
-    source.check_keys(keys.SOURCE)
+    variables = top.section("variables", keys.VARIABLES)
+    env = variables.section("env")
+    runtime_section = top.section("runtime", keys.RUNTIME)
+    source = top.section("source", keys.SOURCE)
     if normalize_path(source.text("root")) is None:
         source.error("root", "must be a path inside the project")
-    web = top.section("web")
-    web.check_keys(keys.WEB)
+    web = top.section("web", keys.WEB)
     application = Application(
         file=file,
         root=source.text("root", root),
@@ -159,11 +155,12 @@ def read_application(
         crons=_read_crons(top.section("crons")),
         workers=_read_workers(top.section("workers")),
         locations=read_locations(web.section("locations")),
-        environment=_read_environment(variables.section("env")),
+        environment=_read_environment(env),
         ini=_read_ini(variables.section("php")),
         timezone=_read_timezone(top),
     )
-    _note_port(application, variables.section("env"))
+    if runtime == "nodejs" and env.has("PORT"):
+        env.note("PORT", "is overridden: the platform sets PORT for this application")
     if top.deployed:
         _check_served_mounts(application, top)
     if application.timezone and not application.crons:
@@ -188,62 +185,56 @@ def _read_type(top: Section) -> tuple[str, str]:
     if not text:
         top.error("type", "`type` is missing; for example, write `type: php:8.2`")
         return "", ""
-    match = re.fullmatch(r"(?P<name>[a-z-]+):(?P<version>\d[\w.]*)", text)
+    match = re.fullmatch(r"([a-z-]+):(\d[\w.]*)", text)
     if match is None:
         parts = re.fullmatch(r"(?P<name>[a-z]+)[ :=-]*(?P<version>\d[\w.]*)", text.lower().replace(",", "."))
         hint = f"; did you mean `{parts['name']}:{parts['version']}`?" if parts is not None else ""
         top.error("type", f"`{text}` must have the form `<name>:<version>`{hint}")
         return "", ""
-    if match["name"] in UNSUPPORTED_RUNTIMES:
-        top.error("type", f"`{match['name']}` is not supported; the runtime must be {' or '.join(RUNTIMES)}")
-    elif match["name"] not in RUNTIMES:
-        top.error("type", f"unknown runtime `{match['name']}`{did_you_mean(match['name'], RUNTIMES)}")
-    elif match["name"] == "php" and is_older(match["version"], OLDEST_PHP):
-        minimum = ".".join(str(part) for part in OLDEST_PHP)
-        top.warning(
-            "type", f"`{text}` has reached end of life; upgrade Magento to a version for PHP {minimum} or later"
-        )
-    elif match["name"] == "nodejs":
+    runtime, version = match.groups()
+    if runtime in UNSUPPORTED_RUNTIMES:
+        top.error("type", f"`{runtime}` is not supported; the runtime must be {' or '.join(RUNTIMES)}")
+    elif runtime not in RUNTIMES:
+        top.error("type", unknown("runtime", runtime, RUNTIMES))
+    elif runtime == "nodejs":
         top.warning("type", "a Node.js application can be built but not deployed: environments run only PHP")
-    return match["name"], match["version"]
+    elif is_older(version, OLDEST_PHP):
+        advice = f"upgrade Magento to a version for PHP {OLDEST_PHP} or later"
+        top.warning("type", f"`{text}` has reached end of life; {advice}")
+    return runtime, version
 
 
 def _read_dependencies(section: Section, runtime: str) -> dict[str, Any]:
-    for pair in section:
-        packages = section.section(pair.key)
-        if pair.key not in RUNTIMES:
-            section.warn_no_effect([pair.key], f"because builds install only {' and '.join(RUNTIMES)} packages")
+    for key in section:
+        packages = section.section(key)
+        if key not in RUNTIMES:
+            section.warn_no_effect([key], f"because builds install only {' and '.join(RUNTIMES)} packages")
             continue
-        if pair.key == "php" and runtime == "nodejs" and list(packages):
-            section.undeployable(
-                pair.key, "PHP is not available in the build of a Node.js application; remove this key"
-            )
+        if key == "php" and runtime == "nodejs" and list(packages):
+            section.undeployable(key, "PHP is not available in the build of a Node.js application; remove this key")
         if packages.has("require"):
             packages.check_keys(keys.PHP_DEPENDENCIES)
             packages = packages.section("require")
         for package in packages:
-            if not isinstance(package.value, Leaf) or package.value.value is None:
-                packages.undeployable(package.key, "must be a package with a version; write `'*'` for any version")
-    return {pair.key: as_written(pair.value) for pair in section if isinstance(pair.value, Table)}
+            version = packages.value(package)
+            if not isinstance(version, Leaf) or is_null(version):
+                packages.undeployable(package, "must be a package with a version; write `'*'` for any version")
+    return {key: as_written(section.value(key)) for key in section if isinstance(section.value(key), Table)}
 
 
 def _read_timezone(top: Section) -> str:
     name = top.text("timezone")
     # Skip the check if the controller has no time zone database.
     if name and (known := zoneinfo.available_timezones()) and name not in known:
-        top.error("timezone", f"unknown time zone `{name}`{did_you_mean(name, known)}")
+        top.error("timezone", unknown("time zone", name, known))
     return name
 
 
 def _read_flavor(top: Section, runtime: str) -> str:
-    build = top.section("build")
-    build.check_keys(keys.BUILD)
+    build = top.section("build", keys.BUILD)
     flavor = build.text("flavor", "none")
     if flavor not in FLAVORS:
-        build.error(
-            "flavor",
-            f"`{flavor}` is not a valid flavor; use one of {', '.join(FLAVORS)}{did_you_mean(flavor, FLAVORS)}",
-        )
+        build.error("flavor", _invalid_choice("flavor", flavor, FLAVORS))
     elif flavor == "composer" and runtime == "nodejs":
         build.warn_no_effect(["flavor"], "for a Node.js application; `default` runs `npm install`")
     return flavor
@@ -251,17 +242,16 @@ def _read_flavor(top: Section, runtime: str) -> str:
 
 def _read_extensions(runtime: Section) -> tuple[str, ...]:
     """Return the extension names. Each entry is a name, or a mapping with ``name`` and ``configuration``."""
-    pair = runtime.table.get("extensions")
-    if pair is None or not hasattr(pair.value, "items"):
+    value = runtime.value("extensions")
+    if not isinstance(value, Listing):
         return runtime.texts("extensions")
     names = []
-    for number, item in enumerate(pair.value.items):
+    for number, item in enumerate(value.items):
         if isinstance(item, Leaf):
             names.append(as_text(item))
         elif isinstance(item, Table) and item.get("name") is not None:
-            Section(item, runtime.file, (*runtime.path, "extensions", str(number)), runtime.report).check_keys(
-                keys.EXTENSION
-            )
+            path = (*runtime.path, "extensions", str(number))
+            Section(item, runtime.file, runtime.report, path).check_keys(keys.EXTENSION)
             names.append(str(to_plain(item)["name"]))
         else:
             runtime.error("extensions", "each extension must be a name or a mapping with `name`")
@@ -270,15 +260,14 @@ def _read_extensions(runtime: Section) -> tuple[str, ...]:
 
 def _read_relationships(section: Section) -> tuple[Relationship, ...]:
     relationships = []
-    for pair in section:
-        if isinstance(pair.value, Table):
-            entry = section.section(pair.key)
-            entry.check_keys(keys.RELATIONSHIP)
-            service, endpoint = entry.text("service", pair.key), entry.text("endpoint")
+    for name in section:
+        if isinstance(section.value(name), Table):
+            entry = section.section(name, keys.RELATIONSHIP)
+            service, endpoint = entry.text("service", name), entry.text("endpoint")
         else:
             # An empty value means the service with the same name as the relationship.
-            service, _, endpoint = section.text(pair.key, pair.key).partition(":")
-        relationships.append(Relationship(pair.key, service, endpoint, pair.line))
+            service, _, endpoint = section.text(name, name).partition(":")
+        relationships.append(Relationship(name, service, endpoint, section.line(name)))
     return tuple(relationships)
 
 
@@ -303,7 +292,7 @@ def _check_nested(section: Section, mounts: list[Mount]) -> None:
     for mount in mounts:
         if (first := by_path.setdefault(mount.path, mount)) is not mount:
             message = f"has the same path as the mount on line {first.line}; remove one of them"
-            section.report.error(section.file, mount.line, section.name(mount.path), message)
+            section.error(mount.path, message, mount.line)
     for inner in mounts:
         parts = inner.path.split("/")
         for length in range(1, len(parts)):
@@ -312,7 +301,7 @@ def _check_nested(section: Section, mounts: list[Mount]) -> None:
                 message = (
                     f"is inside the mount `{outer.path}`, so its source must be `{outer.source}`, not `{inner.source}`"
                 )
-                section.report.error(section.file, inner.line, section.name(inner.path), message)
+                section.error(inner.path, message, inner.line)
 
 
 def _check_served_mounts(application: Application, top: Section) -> None:
@@ -326,26 +315,25 @@ def _check_served_mounts(application: Application, top: Section) -> None:
             parent in (root, mount.path) for root, parent in shared_parents
         ):
             message = "is served by nginx, which interprets `$` as a variable; remove the `$`"
-            top.report.error(top.file, mount.line, top.name("mounts", mount.path), message)
+            top.error(f"mounts.{mount.path}", message, mount.line)
 
 
 def _read_mount(section: Section, key: str) -> Mount | None:
-    path = posixpath.normpath(key.strip("/") or ".")
-    if path == "." or path.split("/")[0] == "..":
+    path = normalize_path(key)
+    if path is None or path == ".":
         section.error(key, "a mount must be inside the application")
         return None
     if "\\" in path:
         section.error(key, f"a backslash is not a path separator; write `{key.replace(chr(92), '/')}`")
         return None
     line = section.line(key)
-    pair = section.table.get(key)
-    if pair is None or not isinstance(pair.value, Table):
+    if not isinstance(section.value(key), Table):
         source, separator, subpath = (part.strip() for part in section.text(key).partition(":"))
         if not separator:
             section.error(key, "a mount must be `shared:files/<directory>` or a mapping with `source`")
             return None
         if source not in SOURCES:
-            section.error(key, _invalid_source_message(source))
+            section.error(key, _invalid_choice("source", source, SOURCES))
             return None
         source_path = normalize_path(re.sub(r"^files(/|$)", "", subpath.strip("/")) or path)
         if source_path is None:
@@ -355,11 +343,10 @@ def _read_mount(section: Section, key: str) -> Mount | None:
             section.error(key, f"the path contains {describe_character(character)}; remove it")
             return None
         return Mount(path, source, source_path, line)
-    mount = section.section(key)
-    mount.check_keys(keys.MOUNT)
+    mount = section.section(key, keys.MOUNT)
     source = mount.text("source")
     if source not in SOURCES:
-        mount.error("source", _invalid_source_message(source))
+        mount.error("source", _invalid_choice("source", source, SOURCES))
         return None
     if source == "service" and not mount.has("service"):
         mount.error("source", "`source: service` requires a service id in the key `service`")
@@ -372,8 +359,8 @@ def _read_mount(section: Section, key: str) -> Mount | None:
     return Mount(path, source, source_path, line)
 
 
-def _invalid_source_message(source: str) -> str:
-    return f"`{source}` is not a valid source; use one of {', '.join(SOURCES)}{did_you_mean(source, SOURCES)}"
+def _invalid_choice(noun: str, value: str, choices: tuple[str, ...]) -> str:
+    return f"`{value}` is not a valid {noun}; use one of {', '.join(choices)}{did_you_mean(value, choices)}"
 
 
 def _read_hooks(section: Section) -> dict[str, str]:
@@ -392,30 +379,27 @@ def _read_hooks(section: Section) -> dict[str, str]:
 
 def _read_crons(section: Section) -> tuple[Cron, ...]:
     crons = []
-    for pair in section:
-        entry = section.section(pair.key)
-        entry.check_keys(keys.CRON)
-        _check_job_name(section, pair.key)
+    for name in section:
+        entry = section.section(name, keys.CRON)
+        _check_job_name(section, name)
         spec = entry.text("spec")
-        commands = entry.section("commands")
-        commands.check_keys(keys.CRON_COMMANDS)
+        commands = entry.section("commands", keys.CRON_COMMANDS)
         command = entry.command("cmd") or commands.command("start")
         if entry.text("cmd"):
             commands.warn_no_effect(["start"], "when `cmd` is set; remove one of them")
         if not spec:
-            section.error(pair.key, "`spec` is missing; for example, write `spec: '*/5 * * * *'`")
+            section.error(name, "`spec` is missing; for example, write `spec: '*/5 * * * *'`")
         elif (problem := cron.find_error(spec)) is not None:
             entry.error("spec", problem)
         elif (warning := cron.find_warning(spec)) is not None:
             entry.warning("spec", warning)
         if not command:
-            section.error(pair.key, "`cmd` (or `commands.start`) is missing")
+            section.error(name, "`cmd` (or `commands.start`) is missing")
         timeout = _read_seconds(entry, "timeout", MAX_CRON_SECONDS)
         if timeout > MAX_CRON_SECONDS:
             entry.error("timeout", f"must be at most {MAX_CRON_SECONDS} seconds, not {timeout}")
-        crons.append(
-            Cron(pair.key, spec, command, _read_seconds(entry, "shutdown_timeout", CRON_SHUTDOWN_SECONDS), timeout)
-        )
+        shutdown_timeout = _read_seconds(entry, "shutdown_timeout", CRON_SHUTDOWN_SECONDS)
+        crons.append(Cron(name, spec, command, shutdown_timeout, timeout))
     return tuple(crons)
 
 
@@ -433,24 +417,21 @@ def _check_job_name(section: Section, name: str) -> None:
 
 def _read_workers(section: Section) -> dict[str, str]:
     workers = {}
-    for pair in section:
-        worker = section.section(pair.key)
-        worker.check_keys(keys.WORKER)
-        _check_job_name(section, pair.key)
-        commands = worker.section("commands")
-        commands.check_keys(keys.WORKER_COMMANDS)
-        workers[pair.key] = commands.command("start")
-        if not workers[pair.key]:
-            section.error(pair.key, "`commands.start` is missing: a worker needs a command that runs continuously")
+    for name in section:
+        worker = section.section(name, keys.WORKER)
+        _check_job_name(section, name)
+        commands = worker.section("commands", keys.WORKER_COMMANDS)
+        workers[name] = commands.command("start")
+        if not workers[name]:
+            section.error(name, "`commands.start` is missing: a worker needs a command that runs continuously")
     return workers
 
 
 def _read_variables(section: Section) -> dict[str, str]:
-    for pair in section:
-        if isinstance(pair.value, Leaf) and pair.value.changes:
-            message = f"other YAML parsers read `{pair.value.written}` as the number {pair.value.value}; quote it"
-            section.warning(pair.key, message)
-    return {pair.key: section.text(pair.key) for pair in section}
+    for name in section:
+        if isinstance(leaf := section.value(name), Leaf) and leaf.changes:
+            section.warning(name, f"other YAML parsers read `{leaf.written}` as the number {leaf.value}; quote it")
+    return section.text_values()
 
 
 def _read_environment(section: Section) -> dict[str, str]:
@@ -472,7 +453,7 @@ def _read_environment(section: Section) -> dict[str, str]:
 def _read_ini(section: Section) -> dict[str, str]:
     settings = _read_variables(section)
     for name, value in settings.items():
-        if not re.fullmatch(r"[A-Za-z_][\w.-]*", name):
+        if not INI_NAME.fullmatch(name):
             section.undeployable(name, "is not a valid PHP setting name; use letters, digits, `_`, `.` and `-`")
         section.check_single_line(name, value)
         if "${" in value:
@@ -482,8 +463,3 @@ def _read_ini(section: Section) -> dict[str, str]:
         if message := php_size_warning(value):
             section.warning(name, message)
     return settings
-
-
-def _note_port(application: Application, env: Section) -> None:
-    if application.runtime == "nodejs" and env.has("PORT"):
-        env.note("PORT", "is overridden: the platform sets PORT for this application")

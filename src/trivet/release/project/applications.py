@@ -14,7 +14,7 @@ from pathlib import Path
 from trivet.release.project.application import Application, read_application
 from trivet.release.project.files import PREFIXES, config_prefix, load_table, load_value, was_read
 from trivet.release.project.findings import Report
-from trivet.release.project.reader import Leaf, Listing, Table, Value
+from trivet.release.project.reader import Listing, Table, Value, is_null
 
 SKIPPED_DIRECTORIES = ("vendor", "node_modules", "var", "generated")
 """Directories with third-party or generated code, which are not searched for application files."""
@@ -42,17 +42,15 @@ def _add(by_name: dict[str, Application], application: Application | None, table
     if application is None:
         return
     if (first := by_name.setdefault(application.name, application)) is not application:
-        pair = table.get("name")
-        line = pair.line if pair is not None else table.line
         message = f"the name `{application.name}` is already used by the application in {first.file}"
-        report.error(application.file, line, "name", message)
+        report.error(application.file, (table.get("name") or table).line, "name", message)
 
 
 def _listed_applications(
     value: Value | None, file: str, report: Report
 ) -> Iterator[tuple[Table, tuple[str, ...], str]]:
     """Yield each application of ``applications.yaml`` as (table, key path, default name)."""
-    if value is None or (isinstance(value, Leaf) and value.value is None):
+    if value is None or is_null(value):
         return
     if isinstance(value, Table):
         entries: list[tuple[str, str, Value]] = [

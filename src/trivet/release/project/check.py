@@ -4,30 +4,36 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.release.project.application import Application, Relationship, read_application
+from trivet.release.project.application import MAX_NAME_LENGTH, Application, Relationship, read_application
 from trivet.release.project.applications import read_applications
 from trivet.release.project.cleaning import FILE as CLEANING_FILE
 from trivet.release.project.cleaning import Rules, read_cleaning
-from trivet.release.project.consistency import check_consistency
 from trivet.release.project.files import PREFIXES, check_php_ini, config_prefix, load_table, php_ini_path, was_read
 from trivet.release.project.findings import ProjectFinding, Report, did_you_mean
+from trivet.release.project.locations import normalize_path
 from trivet.release.project.reader import Table, read
-from trivet.release.project.routes import Route, read_routes, resolve_routes
+from trivet.release.project.routes import Route, read_routes, resolve_routes, resolve_store_hosts
 from trivet.release.project.section import Section
-from trivet.release.project.services import VARNISH, Service, read_services
+from trivet.release.project.services import (
+    DATABASES,
+    DEFAULT_SCHEMA,
+    MAX_DATABASE_NAME_LENGTH,
+    VARNISH,
+    Service,
+    qualified_schema,
+    read_services,
+)
 from trivet.release.project.shop import recipe
-from trivet.release.project.shop.detect import plain_recipe
 from trivet.release.project.shop.files import Files
 from trivet.release.project.shop.packages import Packages, read_packages
 from trivet.release.project.shop.repository import check_repository, complete_application, uses_recipe
 from trivet.release.project.shop.requirements import Requirements
-from trivet.release.project.shop.stores import resolve_store_hosts
 from trivet.release.project.solr import Core, read_cores
 from trivet.release.project.stages import check_stages
 from trivet.release.project.target import Target
@@ -78,11 +84,10 @@ class Project:
         return not self.errors
 
     def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
+        lists = ("errors", "warnings", "notes", "services", "routes")
         return {
             "ok": self.ok,
-            **{name: [item.to_dict() for item in getattr(self, name)] for name in ("errors", "warnings", "notes")},
-            **{name: [item.to_dict() for item in getattr(self, name)] for name in ("services", "routes")},
+            **{name: [item.to_dict() for item in getattr(self, name)] for name in lists},
             "applications": [{**item.to_dict(), "own": self.own(item.name).to_dict()} for item in self.applications],
             "requirements": {name: item.to_dict() for name, item in self.requirements.items()},
         }
@@ -120,6 +125,8 @@ def check(
     read_cleaning(load_table(directory, CLEANING_FILE, report), report)
     for application in applications:
         check_php_ini(directory, php_ini_path(application.root), report)
+        if application.runtime == "php" and not application.crons:
+            report.note(application.file, 0, "crons", "no crons are defined, so Magento's cron jobs will not run")
     # An invalid service is already reported; do not also report the relationships that refer to it.
     invalid_services = {pair.key for pair in services_table or ()} - {service.id for service in services}
     if was_read(services_file, report):
@@ -130,16 +137,15 @@ def check(
     related = {item.service for application in applications for item in application.relationships}
     cores = {
         item.id: read_cores(
-            Section(services_table, services_file, (), report).section(item.id).section("configuration"), directory
+            Section(services_table, services_file, report).section(item.id).section("configuration"), directory
         )
         for item in services
         if services_table is not None and item.type == "solr" and item.id in related
     }
     if not report.errors:
-        _note_unused(applications, services, services_file, report)
+        _note_unused(related, services, services_file, report)
         if not target.is_built:
-            check_consistency(directory, applications, services, cores, services_file, report)
-    _note_missing_crons(applications, report)
+            _check_consistency(directory, applications, services, cores, services_file, report)
     if not target.has_rabbitmq:
         applications, services = _without_rabbitmq(applications, services, services_file, report)
     packages: dict[str, Packages] = {}
@@ -178,7 +184,7 @@ def _load_applications(
     if applications or len(report.errors) > error_count:
         return applications, {}
     stores = read_trivet_yaml(settings_table, [recipe.NAME], Report())[recipe.NAME].stores
-    generated = plain_recipe(read_packages(Files(directory, "", report)), target, stores)
+    generated = recipe.plain_recipe(read_packages(Files(directory, "", report)), target, stores)
     table = _load_table(directory, recipe.APPLICATION_FILE, generated, report)
     if table is not None and (application := read_application(table, recipe.APPLICATION_FILE, "/", report)):
         return [application], generated
@@ -207,16 +213,11 @@ def _without_rabbitmq(
     if not brokers or not applications or not all(map(uses_recipe, applications)):
         return applications, services
     report.note(file, 0, min(brokers), "the environment has no RabbitMQ, so the queues are in the database")
-    return (
-        [
-            replace(
-                application,
-                relationships=tuple(item for item in application.relationships if item.service not in brokers),
-            )
-            for application in applications
-        ],
-        tuple(service for service in services if service.id not in brokers),
-    )
+    applications = [
+        replace(item, relationships=tuple(link for link in item.relationships if link.service not in brokers))
+        for item in applications
+    ]
+    return applications, tuple(service for service in services if service.id not in brokers)
 
 
 def _check_stores(settings_by_application: dict[str, TrivetSettings], routes: Sequence[Route], report: Report) -> None:
@@ -265,16 +266,14 @@ def _resolve_relationships(
 def _resolve_endpoint(
     application: Application, relationship: Relationship, service: Service, report: Report
 ) -> Relationship:
-    key = f"relationships.{relationship.name}"
+    key, subject = f"relationships.{relationship.name}", f"service `{service.id}` ({service.label})"
     if not service.served:
-        report.error(
-            application.file, relationship.line, key, f"service `{service.id}` ({service.label}) is not supported"
-        )
+        report.error(application.file, relationship.line, key, f"{subject} is not supported")
     elif relationship.endpoint and relationship.endpoint not in service.endpoints:
         names = " and ".join(f"`{name}`" for name in service.endpoints)
         phrase = "its endpoints are" if len(service.endpoints) > 1 else "its endpoint is"
-        message = f"service `{service.id}` ({service.label}) has no endpoint `{relationship.endpoint}`"
-        report.error(application.file, relationship.line, key, f"{message}; {phrase} {names}")
+        message = f"{subject} has no endpoint `{relationship.endpoint}`; {phrase} {names}"
+        report.error(application.file, relationship.line, key, message)
     return replace(relationship, endpoint=relationship.endpoint or service.endpoints[0])
 
 
@@ -293,8 +292,7 @@ def _suggest_services(relationship: Relationship, services: Sequence[Service]) -
     return f"; services of that kind: {listing}" if listing else ""
 
 
-def _note_unused(applications: Sequence[Application], services: Sequence[Service], file: str, report: Report) -> None:
-    used = {item.service for application in applications for item in application.relationships}
+def _note_unused(used: set[str], services: Sequence[Service], file: str, report: Report) -> None:
     for service in services:
         if service.id in used:
             continue
@@ -308,7 +306,54 @@ def _note_unused(applications: Sequence[Application], services: Sequence[Service
             report.note(file, service.line, service.id, "no application has a relationship to this service")
 
 
-def _note_missing_crons(applications: Sequence[Application], report: Report) -> None:
+def _check_consistency(
+    directory: Path,
+    applications: Sequence[Application],
+    services: Sequence[Service],
+    cores: Mapping[str, Collection[str]],
+    services_file: str,
+    report: Report,
+) -> None:
+    """Report cross-file problems. Each file must already be valid on its own.
+
+    Args:
+        applications: Applications with resolved relationship endpoints.
+        cores: Solr core names by service id.
+    """
     for application in applications:
-        if application.runtime == "php" and not application.crons:
-            report.note(application.file, 0, "crons", "no crons are defined, so Magento's cron jobs will not run")
+        if application.runtime != "php":
+            continue
+        if not (directory / (normalize_path(application.root) or ".")).is_dir():
+            # Not an error: the project files stored with a release for rollbacks may not include this directory.
+            message = f"directory `{application.root}` does not exist, so a build would fail; commit it"
+            report.warning(application.file, 0, "source.root", message)
+        _check_relationships(application, services, report)
+        for cron in application.crons if len(applications) > 1 else ():
+            if len(f"{application.name}-{cron.name}") > MAX_NAME_LENGTH:
+                limit = f"the cron and application names together must be at most {MAX_NAME_LENGTH - 1} characters"
+                message = f"unless `{application.name}` is the main application, {limit}; shorten it"
+                report.warning(application.file, 0, f"crons.{cron.name}", message)
+    owners: dict[str, str] = {}
+    for service in services:
+        for core in cores.get(service.id, ()):
+            if (owner := owners.setdefault(core, service.id)) != service.id:
+                message = f"`{owner}` also has a core `{core}`, and both use one Solr on the nodes; rename one core"
+                report.warning(services_file, service.line, f"{service.id}.configuration.cores", message)
+
+
+def _check_relationships(application: Application, services: Sequence[Service], report: Report) -> None:
+    by_id = {service.id: service for service in services}
+    for item in application.relationships:
+        key, service = f"relationships.{item.name}", by_id.get(item.service)
+        if service is None and item.endpoint != "http":
+            message = f"the endpoint `{item.endpoint}` has no effect: an application has only `http`"
+            report.warning(application.file, item.line, key, message)
+        if service is None or service.type not in DATABASES:
+            continue
+        endpoint = (service.configuration.get("endpoints") or {}).get(item.endpoint)
+        schemas = service.configuration.get("schemas") if endpoint is None else endpoint.get("privileges")
+        for schema in schemas or [DEFAULT_SCHEMA]:
+            name = qualified_schema(application.name, service.id, schema)
+            if len(name) > MAX_DATABASE_NAME_LENGTH:
+                message = f"the database name `{name}` is longer than {MAX_DATABASE_NAME_LENGTH} characters"
+                report.error(application.file, item.line, key, f"{message}; shorten one of its parts")

@@ -16,7 +16,7 @@ from pathlib import Path
 from trivet.release.project.findings import Report, did_you_mean
 from trivet.release.project.keys import CLEANING, CLEANING_MEDIA, CLEANING_TABLE, CLEANING_TARGET
 from trivet.release.project.reader import Leaf, Table, read
-from trivet.release.project.section import Section, as_text
+from trivet.release.project.section import Section
 
 FILE = ".trivet/cleaning.yaml"
 PRESETS: Mapping[str, Path] = {"magento": Path(__file__).with_name("magento.yaml")}
@@ -127,8 +127,8 @@ def read_cleaning(table: Table | None, report: Report) -> Rules | None:
     """Parse the rules and add problems to ``report``. Return None if there is no file (``table`` is None)."""
     if table is None:
         return None
-    top = Section(table, FILE, (), report)
-    rules = _read_rules(top, optional=False)
+    top = Section(table, FILE, report)
+    rules = _read_rules(top)
     name = top.text("like")
     if not name:
         return rules
@@ -139,30 +139,27 @@ def read_cleaning(table: Table | None, report: Report) -> Rules | None:
 
 
 def preset(name: str) -> Rules:
-    """Load one of Trivet's built-in rule sets."""
     path = PRESETS[name]
     report = Report()
     table = read(path.read_bytes(), path.name, report)
     assert table is not None and not report.errors, report.errors
-    rules = _read_rules(Section(table, path.name, (), report), optional=True)
+    rules = _read_rules(Section(table, path.name, report))
     assert not report.errors and not report.warnings, (report.errors, report.warnings)
     return rules
 
 
-def _read_rules(top: Section, *, optional: bool) -> Rules:
+def _read_rules(top: Section) -> Rules:
     # Unknown keys are errors: a typo would leave personal data unsanitized, and `trivet sync` shows no warnings.
     top.check_keys(CLEANING, strict=True)
     tables = top.section("tables")
-    target = top.section("target")
-    target.check_keys(CLEANING_TARGET, strict=True)
+    target = top.section("target", CLEANING_TARGET, strict=True)
     kept, settings = target.section("keep"), target.section("settings")
-    media = top.section("media")
-    media.check_keys(CLEANING_MEDIA, strict=True)
+    media = top.section("media", CLEANING_MEDIA, strict=True)
     return Rules(
-        tables={pair.key: _read_table_rule(tables, pair.key, optional=optional) for pair in tables},
+        tables={name: _read_table_rule(tables, name) for name in tables},
         addresses=_read_addresses(top),
-        kept={pair.key: (kept.text(pair.key), _rule_location(kept, pair.key, optional=optional)) for pair in kept},
-        settings={pair.key: settings.text(pair.key) for pair in settings},
+        kept={name: (kept.text(name), _rule_location(kept, name)) for name in kept},
+        settings=settings.text_values(),
         after=target.texts("after"),
         mounts=media.texts("mounts"),
         left_out=media.texts("exclude"),
@@ -181,25 +178,17 @@ def _read_addresses(top: Section) -> tuple[str, ...]:
     return addresses
 
 
-def _read_table_rule(tables: Section, name: str, *, optional: bool) -> TableRule:
-    place = _rule_location(tables, name, optional=optional)
-    pair = tables.table.get(name)
-    if pair is not None and isinstance(pair.value, Leaf):
-        value = as_text(pair.value)
+def _read_table_rule(tables: Section, name: str) -> TableRule:
+    place = _rule_location(tables, name)
+    if isinstance(tables.value(name), Leaf):
+        value = tables.text(name)
         if value != TRUNCATE:
             tables.error(name, f"must be `{TRUNCATE}` or a mapping with `columns` or `keep`, not `{value}`")
         return TableRule(place, truncate=True)
-    section = tables.section(name)
-    section.check_keys(CLEANING_TABLE, strict=True)
+    section = tables.section(name, CLEANING_TABLE, strict=True)
     columns = section.section("columns")
-    return TableRule(
-        place,
-        keep=section.text("keep"),
-        columns={
-            pair.key: (_read_method(columns, pair.key), _rule_location(columns, pair.key, optional=optional))
-            for pair in columns
-        },
-    )
+    methods = {key: (_read_method(columns, key), _rule_location(columns, key)) for key in columns}
+    return TableRule(place, keep=section.text("keep"), columns=methods)
 
 
 def _read_method(columns: Section, name: str) -> Method:
@@ -213,5 +202,5 @@ def _read_method(columns: Section, name: str) -> Method:
     return Method.NULL
 
 
-def _rule_location(section: Section, key: str, *, optional: bool) -> RuleLocation:
-    return RuleLocation(section.file, section.line(key), section.name(key), optional)
+def _rule_location(section: Section, key: str) -> RuleLocation:
+    return RuleLocation(section.file, section.line(key), section.name(key), optional=section.file != FILE)

@@ -8,14 +8,8 @@ import re
 import zlib
 
 FIELDS = (("minute", 0, 59), ("hour", 0, 23), ("day of the month", 1, 31), ("month", 1, 12), ("day of the week", 0, 7))
-MONTHS = dict(
-    zip(
-        ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"),
-        range(1, 13),
-        strict=True,
-    )
-)
-DAYS = dict(zip(("sun", "mon", "tue", "wed", "thu", "fri", "sat"), range(7), strict=True))
+MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
+DAYS = ("sun", "mon", "tue", "wed", "thu", "fri", "sat")
 SHORTCUTS = {
     "@yearly": "0 0 1 1 *",
     "@annually": "0 0 1 1 *",
@@ -27,6 +21,7 @@ SHORTCUTS = {
 }
 """The crontab(5) shortcuts. The platform rejects them, so the error suggests the equivalent."""
 LEAP_YEAR = 2000
+_HASH_RANGE = re.compile(r"h\((\d+)-(\d+)\)")
 _PART = re.compile(r"^(?P<first>\*|h(?:\(\d+-\d+\))?|\w+)(?:-(?P<last>\w+))?(?:/(?P<step>\d+))?$")
 
 
@@ -50,7 +45,7 @@ def find_warning(spec: str) -> str | None:
     """Return a warning if a valid expression would not run as written, otherwise None."""
     for text, (name, low, high) in zip(spec.lower().split(), FIELDS, strict=True):
         for first in (part.partition("/")[0] for part in text.split(",")):
-            bounds = re.fullmatch(r"h\((\d+)-(\d+)\)", first)
+            bounds = _HASH_RANGE.fullmatch(first)
             valid = low <= int(bounds[1]) <= int(bounds[2]) <= high if bounds else first == "h"
             if first.startswith("h") and not valid:
                 return f"`{first}` is not a valid {name}; write `H`, or a range within `H({low}-{high})`"
@@ -67,8 +62,7 @@ def _is_valid_part(part: str, low: int, high: int) -> bool:
         return False
     if match["first"].startswith(("*", "h")):
         return match["last"] is None
-    names = MONTHS if high == 12 else DAYS if high == 7 else {}
-    ends = [names.get(word, int(word) if word.isdecimal() else -1) for word in (match["first"], match["last"]) if word]
+    ends = [_number(word, low, high) for word in (match["first"], match["last"]) if word]
     return all(low <= end <= high for end in ends) and ends == sorted(ends)
 
 
@@ -103,7 +97,7 @@ def _expand_field(text: str, low: int, high: int, seed: str) -> set[int]:
 
 def _expand_hash(first: str, step: str | None, low: int, high: int, seed: str) -> set[int]:
     """Expand ``H``, ``H(2-9)`` or ``H/5``."""
-    bounds = re.fullmatch(r"h\((\d+)-(\d+)\)", first)
+    bounds = _HASH_RANGE.fullmatch(first)
     start, end = (int(bounds[1]), int(bounds[2])) if bounds else (low, high)
     span = end - start + 1 or 1
     chosen = start + zlib.crc32(seed.encode()) % (min(int(step), span) if step else span)
@@ -111,13 +105,14 @@ def _expand_hash(first: str, step: str | None, low: int, high: int, seed: str) -
 
 
 def _expand_range(match: re.Match[str], low: int, high: int) -> set[int]:
-    names = MONTHS if high == 12 else DAYS if high == 7 else {}
     first, last = match["first"], match["last"]
-    start = low if first == "*" else _number(first, names)
+    start = low if first == "*" else _number(first, low, high)
     # `0/5` starts at 0 and continues to the maximum, like `*/5`.
     end = high if first == "*" or (match["step"] and last is None) else start
-    return set(range(start, (_number(last, names) if last else end) + 1, int(match["step"] or 1)))
+    return set(range(start, (_number(last, low, high) if last else end) + 1, int(match["step"] or 1)))
 
 
-def _number(word: str, names: dict[str, int]) -> int:
-    return names[word] if word in names else int(word)
+def _number(word: str, low: int, high: int) -> int:
+    """Return the value of a number or name in the field with these bounds; -1 for any other word."""
+    names: tuple[str, ...] = MONTHS if high == 12 else DAYS if high == 7 else ()
+    return low + names.index(word) if word in names else int(word) if word.isdecimal() else -1

@@ -6,8 +6,8 @@ from __future__ import annotations
 from pathlib import Path
 
 from trivet.release.project.findings import Report
+from trivet.release.project.literals import php_size_warning
 from trivet.release.project.reader import Table, Value, read_any, require_mapping
-from trivet.release.project.sizes import php_size_warning
 from trivet.user_input import NotUtf8Error, decode_utf8
 
 PREFIXES = (".magento", ".platform")
@@ -15,10 +15,10 @@ PREFIXES = (".magento", ".platform")
 
 def config_prefix(directory: Path) -> str:
     """Return ``.magento`` or ``.platform``, whichever the project uses."""
-    used = (
-        prefix for prefix in PREFIXES if (directory / prefix).is_dir() or (directory / f"{prefix}.app.yaml").is_file()
-    )
-    return next(used, PREFIXES[0])
+    for prefix in PREFIXES:
+        if (directory / prefix).is_dir() or (directory / f"{prefix}.app.yaml").is_file():
+            return prefix
+    return PREFIXES[0]
 
 
 def load_value(directory: Path, name: str, report: Report) -> Value | None:
@@ -46,7 +46,6 @@ def was_read(name: str, report: Report) -> bool:
 
 
 def php_ini_path(root: str) -> str:
-    """Return the path of php.ini for the application at ``root``."""
     return f"{root.strip('/')}/php.ini".lstrip("/")
 
 

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
@@ -17,7 +18,6 @@ class ProjectFinding:
         file: POSIX path within the project.
         line: Line number, starting at 1; 0 for the whole file.
         key: Dotted key path; empty if the finding is not about a key.
-        message: Description of the problem.
     """
 
     file: str
@@ -32,7 +32,6 @@ class ProjectFinding:
         return f"{location}: {self.key}: {self.message}" if self.key else f"{location}: {self.message}"
 
     def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
         return asdict(self)
 
 
@@ -52,3 +51,8 @@ class Report:
 
     def note(self, file: str, line: int, key: str, message: str) -> None:
         self.notes.append(ProjectFinding(file, line, key, message))
+
+
+def unknown(noun: str, name: str, known: Iterable[str]) -> str:
+    """Return the message for an undefined name, with the most similar known one."""
+    return f"unknown {noun} `{name}`{did_you_mean(name, known)}"

@@ -77,11 +77,11 @@ APPLICATION = (
     _ignored("size", "container size", _NODE_SIZE),
     Key("timezone", "time zone of the cron schedules; default: UTC", refused="an unknown time zone"),
     Key("source", "location of the source code"),
-    Key("additional_hosts", "extra host name mappings", Use.IGNORED),
-    Key("firewall", "outbound firewall rules", Use.IGNORED),
-    Key("operations", "named commands to run on demand", Use.IGNORED),
-    Key("preflight", "checks for known vulnerabilities", Use.IGNORED),
-    Key("resources", "number of containers", Use.IGNORED),
+    _ignored("additional_hosts", "extra host name mappings"),
+    _ignored("firewall", "outbound firewall rules"),
+    _ignored("operations", "named commands to run on demand"),
+    _ignored("preflight", "checks for known vulnerabilities"),
+    _ignored("resources", "number of containers"),
 )
 BUILD = (Key("flavor", "`none`, or `composer` to install packages before the build hook", refused="any other value"),)
 RUNTIME = (
@@ -124,12 +124,12 @@ CRON = (
 )
 CRON_COMMANDS = (
     Key("start", "command to run"),
-    Key("stop", "stop command; Trivet sends SIGTERM instead", Use.IGNORED),
+    _ignored("stop", "stop command; Trivet sends SIGTERM instead"),
 )
 WORKER = (
     Key("commands", "holds the worker's command, `commands.start`", refused="missing"),
     *(
-        Key(name, "per-worker override of the application's setting", Use.IGNORED)
+        _ignored(name, "per-worker override of the application's setting")
         for name in (
             "size",
             "disk",
@@ -145,7 +145,7 @@ WORKER = (
 )
 WORKER_COMMANDS = (
     Key("start", "command to run"),
-    *(Key(name, "commands before and after the start", Use.IGNORED) for name in ("pre_start", "post_start")),
+    *(_ignored(name, "commands before and after the start") for name in ("pre_start", "post_start")),
 )
 VARIABLES = (
     Key("env", "environment variables", refused="an invalid name, a value above 128 KiB"),
@@ -155,8 +155,8 @@ WEB = (
     Key("locations", "request handling by URL path prefix", refused="a prefix without a leading slash"),
     _ignored("commands", "the program that handles requests", "PHP-FPM handles all requests"),
     _ignored("upstream", "how to connect to that program", "nginx uses a PHP-FPM socket"),
-    Key("document_root", "deprecated form of a location's `root`", Use.IGNORED),
-    Key("passthru", "deprecated form of a location's `passthru`", Use.IGNORED),
+    _ignored("document_root", "deprecated form of a location's `root`"),
+    _ignored("passthru", "deprecated form of a location's `passthru`"),
 )
 LOCATION_SETTINGS = (
     Key("passthru", "fallback for a missing or denied file", refused="a capture group that the rule does not define"),
@@ -178,7 +178,7 @@ LOCATION = (
 )
 SOURCE = (
     Key("root", "directory that the application is built from"),
-    Key("operations", "commands that modify the source code", Use.IGNORED),
+    _ignored("operations", "commands that modify the source code"),
 )
 
 SERVICE = (
@@ -188,8 +188,8 @@ SERVICE = (
     Key("disk", _QUOTA, refused="less than 128"),
     Key("configuration", "service-specific settings, such as schemas and endpoints"),
     Key("relationships", "Varnish: the application behind it"),
-    Key("size", "container size", Use.IGNORED),
-    Key("resources", "container size", Use.IGNORED),
+    _ignored("size", "container size"),
+    _ignored("resources", "container size"),
 )
 
 CONFIGURATION = (
@@ -199,7 +199,7 @@ CONFIGURATION = (
     _ignored("plugins", "search engine plugins", "only the modules in the engine's package are available"),
     _ignored("maxmemory_policy", "Redis eviction policy", "set `redis_cache_policy` in the inventory"),
     _ignored("vcl", "Varnish configuration", "the page cache has its own VCL"),
-    Key("vhosts", "RabbitMQ virtual hosts; the application gets exactly one", Use.IGNORED),
+    _ignored("vhosts", "RabbitMQ virtual hosts; the application gets exactly one"),
     Key("cores", "Solr: cores by name; default: `collection1`", refused="several cores without `endpoints`"),
     Key("configsets", "Solr: `!archive DIRECTORY` by name", refused="a directory without `solrconfig.xml`"),
     Key("core_config", "Solr with one core: `!archive DIRECTORY`", refused="no `solrconfig.xml`; used with `cores`"),

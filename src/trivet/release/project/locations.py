@@ -9,11 +9,10 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from trivet.release.project import keys, patterns
+from trivet.release.project.literals import SIZE, suggest_size
 from trivet.release.project.reader import to_plain
 from trivet.release.project.section import BOOLEAN_WORDS, Section
-from trivet.release.project.sizes import SIZE, suggest_size
 
-EXPIRES = re.compile(r"-1|[0-9]+(ms|[smhdwMy])?")
 HIDDEN = re.compile(r"/\.(?!well-known(?:/|$))")
 
 
@@ -26,24 +25,23 @@ def normalize_path(path: str) -> str | None:
 def read_locations(section: Section) -> dict[str, dict[str, Any]]:
     """Return the explicitly set keys of each location, by URL prefix, and report problems."""
     locations = {}
-    for pair in section:
-        if not pair.key.startswith("/"):
-            section.error(pair.key, "a location must start with a slash")
+    for prefix in section:
+        if not prefix.startswith("/"):
+            section.error(prefix, "a location must start with a slash")
             continue
-        location = section.section(pair.key)
-        location.check_keys(keys.LOCATION)
+        location = section.section(prefix, keys.LOCATION)
         if normalize_path(location.text("root")) is None:
             location.error("root", "must be a path inside the application")
-        location.check_literal("root", str(to_plain(location.table).get("root") or ""))
-        section.check_single_line(pair.key, pair.key)
-        if HIDDEN.search(pair.key):
+        location.check_literal("root", str(to_plain(location.value("root")) or ""))
+        section.check_single_line(prefix, prefix)
+        if HIDDEN.search(prefix):
             section.warn_no_effect(
-                [pair.key], "because paths that start with a dot are never served, except `.well-known`"
+                [prefix], "because paths that start with a dot are never served, except `.well-known`"
             )
         settings = _read_settings(location, None)
         rules = _read_rules(location.section("rules"), settings)
         _check_files(location, settings, settings, list(rules.values()))
-        locations[pair.key] = {**settings, "rules": rules}
+        locations[prefix] = {**settings, "rules": rules}
     return locations
 
 
@@ -53,8 +51,7 @@ def _read_rules(section: Section, location: Mapping[str, Any]) -> dict[str, dict
         section.check_single_line(pair.key, pair.key)
         if (problem := patterns.find_syntax_error(pair.key)) is not None:
             section.undeployable(pair.key, problem)
-        rule = section.section(pair.key)
-        rule.check_keys(keys.LOCATION_SETTINGS)
+        rule = section.section(pair.key, keys.LOCATION_SETTINGS)
         settings = rules[pair.key] = _read_settings(rule, pair.key)
         _check_files(rule, settings, location, ())
         emptied = [key for key in ("index", "headers") if location.get(key) and not settings.get(key)]
@@ -83,9 +80,7 @@ def _check_files(
 def _read_settings(section: Section, rule: str | None) -> dict[str, Any]:
     """Return the explicitly set keys of a location or rule. ``rule`` is the rule's pattern, None for a location."""
     settings: dict[str, Any] = {
-        pair.key: to_plain(pair.value)
-        for pair in section
-        if pair.key in keys.names(keys.LOCATION) and pair.key != "rules"
+        key: to_plain(section.value(key)) for key in section if key in keys.names(keys.LOCATION) and key != "rules"
     }
     for key in ("passthru", "expires"):
         if settings.get(key) is None:
@@ -101,11 +96,8 @@ def _read_settings(section: Section, rule: str | None) -> dict[str, Any]:
     for key in ("scripts", "allow"):
         if key in settings:
             settings[key] = section.boolean(key, True)
-    expires = settings.get("expires")
-    if expires is not None and not EXPIRES.fullmatch(str(expires)):
-        section.error(
-            "expires", f"`{expires}` is not a valid duration; write -1, or a number with ms, s, m, h, d, w, M or y"
-        )
+    if "expires" in settings:
+        section.check_duration("expires", str(settings["expires"]))
     return settings
 
 
@@ -125,7 +117,7 @@ def _read_passthru(section: Section, passthru: Any, rule: str | None) -> Any:
 
 
 def _read_headers(section: Section) -> dict[str, str]:
-    headers = {pair.key: section.text(pair.key) for pair in section}
+    headers = section.text_values()
     for name, value in headers.items():
         if "$" in name + value:
             section.error(name, "a header must not contain `$`, which nginx interprets as a variable")

@@ -124,13 +124,17 @@ def select(requirement: str, release: debian.Release) -> Selection:
             warning = f"Node.js `{requirement}` is not available, so the build uses {version}; write `{major}`"
             return Selection(version, archive, warning)
     reason = "is not an npm range or a known alias" if intervals is None else "is not available"
-    majors = ", ".join(str(_parse_version(item.version)[0]) for item in ARCHIVES)
+    majors = ", ".join(_majors())
     return Selection(packaged, None, f"Node.js `{requirement}` {reason}; write one of {majors}", supported=False)
+
+
+def _majors() -> list[str]:
+    return [item.version.partition(".")[0] for item in ARCHIVES]
 
 
 def _expand_alias(requirement: str) -> str:
     """Expand an nvm alias to a version range; return other text unchanged."""
-    majors = [str(_parse_version(item.version)[0]) for item in ARCHIVES]
+    majors = _majors()
     aliases = {
         "system": "*",
         **dict.fromkeys(_NEWEST, majors[-1]),

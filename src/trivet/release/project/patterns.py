@@ -23,7 +23,7 @@ _TOKEN = re.compile(
     r"|(?P<open>\((?![?*]))",
     re.DOTALL,
 )
-_REFERENCE = re.compile(r"\$(?:\{(?P<braced>\w+)\}|(?P<number>\d)|(?P<name>\w+))|\$")
+_REFERENCE = re.compile(r"\$(?:\{(\w+)\}|(\d)|(\w+))|\$")
 
 _ATOM = re.compile(r"\\Q.*?(?:\\E|\Z)|\\c?.|\[\^?\]?(?:\\Q.*?\\E|\\.|\[:\^?\w+:\]|[^\]\\])*\]|\(\?#[^)]*\)", re.DOTALL)
 """Parts of a pattern in which brackets and quantifiers are literal."""
@@ -88,7 +88,7 @@ def find_syntax_error(source: str) -> str | None:
 
 def group_references(text: str) -> tuple[str, ...]:
     """Return the group names and numbers referenced in a text such as ``/static/$resource``; ``$`` for a lone ``$``."""
-    return tuple(match["braced"] or match["number"] or match["name"] or "$" for match in _REFERENCE.finditer(text))
+    return tuple(map(_referenced, _REFERENCE.finditer(text)))
 
 
 def undefined_groups(text: str, source: str | None) -> tuple[str, ...]:
@@ -103,6 +103,8 @@ def substitute_groups(text: str, variables: Mapping[str, str]) -> str:
     Raises:
         KeyError: A group is undefined; check with :func:`undefined_groups` first.
     """
-    return _REFERENCE.sub(
-        lambda match: f"${{{variables[match['braced'] or match['number'] or match['name'] or '$']}}}", text
-    )
+    return _REFERENCE.sub(lambda match: f"${{{variables[_referenced(match)]}}}", text)
+
+
+def _referenced(reference: re.Match[str]) -> str:
+    return reference[reference.lastindex or 0]

@@ -18,8 +18,14 @@ from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 from yaml.reader import ReaderError
 
 from trivet.release.project.findings import Report
-from trivet.release.project.syntax import explain_error
-from trivet.release.project.yaml_loader import CONSTANT_TAG, MAX_DEPTH, Loader, MisplacedCharacter, normalize_spaces
+from trivet.release.project.yaml_loader import (
+    CONSTANT_TAG,
+    MAX_DEPTH,
+    Loader,
+    MisplacedCharacter,
+    explain_error,
+    normalize_spaces,
+)
 from trivet.user_input import QUOTES, NotUtf8Error, decode_utf8, describe_character, find_invisible, size_limit_error
 
 KNOWN_TAGS = (CONSTANT_TAG, "!include", "!archive")
@@ -29,27 +35,11 @@ MAX_ALIAS_VALUES = 100_000
 CONFLICT = re.compile(r"^(<{7} |>{7} )")
 _TYPOGRAPHIC = re.compile(f"[{QUOTES}]([^{QUOTES}]*)[{QUOTES}]")
 STANDARD_TAG_PREFIX = "tag:yaml.org,2002:"
+_NUMBER_TAGS = [STANDARD_TAG_PREFIX + name for name in ("int", "float", "bool")]
+_PHP_TYPES: Mapping[type, str] = {bool: "boolean", int: "integer", float: "double", type(None): "NULL"}
 
 
-@dataclass(frozen=True)
-class Constant:
-    """A PHP constant such as ``\\PDO::MYSQL_ATTR_LOCAL_INFILE``, which ece-tools resolves."""
-
-    name: str
-
-    def __str__(self) -> str:
-        return f"!php/const {self.name}"
-
-
-@dataclass(frozen=True)
-class Tagged:
-    """A scalar with another tag, such as ``!include``."""
-
-    tag: str
-    text: str
-
-
-Plain = str | int | float | bool | None | Constant | Tagged
+Plain = str | int | float | bool | None
 
 
 @dataclass(frozen=True)
@@ -75,13 +65,7 @@ class Leaf:
     @property
     def kind(self) -> str:
         """The PHP type name, as used in ece-tools messages."""
-        if isinstance(self.value, bool):
-            return "boolean"
-        if isinstance(self.value, int):
-            return "integer"
-        if isinstance(self.value, float):
-            return "double"
-        return "NULL" if self.value is None else "string"
+        return _PHP_TYPES.get(type(self.value), "string")
 
 
 @dataclass(frozen=True)
@@ -124,15 +108,17 @@ class Table:
 Value = Leaf | Listing | Table
 
 
+def is_null(value: Value) -> bool:
+    return isinstance(value, Leaf) and value.value is None
+
+
 def to_plain(value: Value) -> Any:
     """Convert a value to JSON-serializable data."""
     if isinstance(value, Listing):
         return [to_plain(item) for item in value.items]
     if isinstance(value, Table):
         return {pair.key: to_plain(pair.value) for pair in value}
-    if isinstance(value.value, Tagged):
-        return f"{value.value.tag} {value.value.text}"
-    return str(value.value) if isinstance(value.value, Constant) else value.value
+    return value.value
 
 
 def read(content: bytes, file: str, report: Report) -> Table | None:
@@ -147,7 +133,7 @@ def require_mapping(value: Value | None, file: str, report: Report) -> Table | N
     """Return ``value`` if it is a mapping, otherwise None. Reports an error unless the file is empty."""
     if value is None or isinstance(value, Table):
         return value
-    if not (isinstance(value, Leaf) and value.value is None):
+    if not is_null(value):
         report.error(file, value.line, "", "the file must be a mapping of keys to values")
     return None
 
@@ -187,7 +173,8 @@ def _compose(text: str, file: str, report: Report) -> Node | None:
     except MarkedYAMLError as error:
         # A syntax error caused by a misplaced character is already reported.
         if not misplaced:
-            report.error(file, *explain_error(error, text))
+            line, message = explain_error(error, text)
+            report.error(file, line, "", message)
     except ReaderError as error:
         line = text.encode()[: error.position].count(b"\n") + 1
         report.error(file, line, "", f"the character {chr(error.character)!r} is not allowed in YAML")
@@ -208,11 +195,10 @@ class _Converter:
         self._open: set[int] = set()
 
     def value(self, node: Node, path: tuple[str, ...]) -> Value:
-        line = node.start_mark.line + 1
+        line = _line(node)
         if not isinstance(node, MappingNode | SequenceNode):
             return self._leaf(node, path)
-        if (message := self._check_aliases(node)) is not None:
-            self._report_once(node, path, message)
+        if not self._can_expand(node, path):
             return Leaf(None, line)
         self._check_tag(node, "", path)
         self._open.add(id(node))
@@ -234,21 +220,27 @@ class _Converter:
             return f"aliases expand to more than {MAX_ALIAS_VALUES} values"
         return f"aliases are nested more than {MAX_DEPTH} levels deep" if len(self._open) >= MAX_DEPTH else None
 
-    def _report_once(self, node: Node, path: tuple[str, ...], message: str) -> None:
-        if not any(finding.message == message for finding in self._report.errors):
-            self._report.error(self._file, node.start_mark.line + 1, ".".join(path), message)
+    def _can_expand(self, node: Node, path: tuple[str, ...]) -> bool:
+        """Return whether a node's aliases are within the limits. Each kind of problem is reported once."""
+        message = self._check_aliases(node)
+        if message and not any(finding.message == message for finding in self._report.errors):
+            self._error(node, path, message)
+        return not message
+
+    def _error(self, node: Node, path: tuple[str, ...], message: str) -> None:
+        self._report.error(self._file, _line(node), ".".join(path), message)
 
     def _leaf(self, node: Node, path: tuple[str, ...]) -> Leaf:
-        line, written = node.start_mark.line + 1, str(node.value)
+        line, written = _line(node), str(node.value)
         style = (node.style or None) if isinstance(node, ScalarNode) else None
         if (text := self._check_tag(node, written, path)) is not None:
             return Leaf(text, line, text, "'")
         if style is None and written and (character := find_invisible(written[0] + written[-1])) is not None:
             message = f"`{written.strip()}` starts or ends with {describe_character(character)}; remove it"
-            self._report.error(self._file, line, ".".join(path), message)
+            self._error(node, path, message)
         if style is None and (quoted := _TYPOGRAPHIC.fullmatch(written)) is not None:
             message = f"YAML does not treat the typographic quotes in `{written}` as quotes; write `\"` or `'`"
-            self._report.error(self._file, line, ".".join(path), message)
+            self._error(node, path, message)
             return Leaf(quoted[1], line, quoted[1], "'")
         return Leaf(_scalar(node), line, written, style)
 
@@ -258,25 +250,23 @@ class _Converter:
         if not tag.startswith("!") or tag in ("!", *self._tags):
             return None
         text = f"{tag} {written}".strip()
-        message = f"YAML reads `{text}` as a tag, not a string; quote it"
-        self._report.error(self._file, node.start_mark.line + 1, ".".join(path), message)
+        self._error(node, path, f"YAML reads `{text}` as a tag, not a string; quote it")
         return text
 
     def _pairs(self, node: MappingNode, path: tuple[str, ...]) -> Mapping[str, Pair]:
         explicit: dict[str, Pair] = {}
         merged: dict[str, Pair] = {}
         for key_node, value_node in node.value:
-            line = key_node.start_mark.line + 1
             if isinstance(key_node, ScalarNode) and not key_node.style and key_node.value == "<<":
-                merged = {**self._merge(value_node, path, line), **merged}
+                merged = {**self._merge(value_node, path, key_node), **merged}
                 continue
             key = self._key(key_node, path)
             key_path = (*path, key)
             if (first := explicit.get(key)) is not None:
                 message = f"key `{key}` {DUPLICATE_KEY} (first at line {first.line}); merge the two definitions"
-                self._report.error(self._file, line, ".".join(key_path), message)
+                self._error(key_node, key_path, message)
                 continue
-            explicit[key] = Pair(key, line, self.value(value_node, key_path))
+            explicit[key] = Pair(key, _line(key_node), self.value(value_node, key_path))
         inherited = {key: pair for key, pair in merged.items() if key not in explicit}
         return {**inherited, **explicit}
 
@@ -284,60 +274,52 @@ class _Converter:
         if not isinstance(node, ScalarNode):
             return "?"
         if node.tag == CONSTANT_TAG:
-            return str(Constant(node.value))
+            return f"{CONSTANT_TAG} {node.value}"
         key = str(node.value)
         if (character := find_invisible(key)) is not None:
-            message = f"this key contains {describe_character(character)}; remove it"
-            self._report.error(self._file, node.start_mark.line + 1, ".".join((*path, key)), message)
+            self._error(node, (*path, key), f"this key contains {describe_character(character)}; remove it")
             return key.replace(character, "")
         return key
 
-    def _merge(self, node: Node, path: tuple[str, ...], line: int) -> dict[str, Pair]:
+    def _merge(self, node: Node, path: tuple[str, ...], key_node: Node) -> dict[str, Pair]:
         """Return the pairs merged in by ``<<``. Earlier mappings take precedence."""
         sources = node.value if isinstance(node, SequenceNode) else [node]
         merged: dict[str, Pair] = {}
         for source in sources:
             if not isinstance(source, MappingNode):
-                self._report.error(self._file, line, ".".join((*path, "<<")), "`<<` needs a mapping to merge")
-                continue
-            if (message := self._check_aliases(source)) is not None:
-                self._report_once(source, path, message)
-                continue
-            self._open.add(id(source))
-            merged = {**self._pairs(source, path), **merged}
-            self._open.discard(id(source))
+                self._error(key_node, (*path, "<<"), "`<<` needs a mapping to merge")
+            elif self._can_expand(source, path):
+                self._open.add(id(source))
+                merged = {**self._pairs(source, path), **merged}
+                self._open.discard(id(source))
         return merged
 
 
+def _line(node: Node) -> int:
+    line: int = node.start_mark.line
+    return line + 1
+
+
 def _scalar(node: Node) -> Plain:
-    if node.tag == CONSTANT_TAG:
-        return Constant(str(node.value))
     if node.tag in KNOWN_TAGS:
-        return Tagged(node.tag, str(node.value))
+        # Whoever uses the value resolves the tag, as ece-tools does for a PHP constant.
+        return f"{node.tag} {node.value}"
     # `!!str 12` is a string, and `!!int "12"` is a number.
     quoted = isinstance(node, ScalarNode) and bool(node.style)
-    if (quoted and not _is_number(node.tag)) or node.tag == f"{STANDARD_TAG_PREFIX}str":
+    if (quoted and node.tag not in _NUMBER_TAGS) or node.tag == f"{STANDARD_TAG_PREFIX}str":
         return str(node.value)
     return evaluate_scalar(str(node.value))
 
 
-def _is_number(tag: str | None) -> bool:
-    return tag in (f"{STANDARD_TAG_PREFIX}int", f"{STANDARD_TAG_PREFIX}float", f"{STANDARD_TAG_PREFIX}bool")
-
-
-def evaluate_scalar(text: str) -> str | int | float | bool | None:
+def evaluate_scalar(text: str) -> Plain:
     """Evaluate a plain scalar by Symfony's rules: ``yes`` and ``12:30`` are strings, and ``010`` is octal."""
     lowered = text.lower()
     if text in ("", "~") or lowered == "null":
         return None
     if lowered in ("true", "false"):
         return lowered == "true"
-    if lowered in (".inf", "+.inf"):
-        return float("inf")
-    if lowered == "-.inf":
-        return float("-inf")
-    if lowered == ".nan":
-        return float("nan")
+    if lowered in (".inf", "+.inf", "-.inf", ".nan"):
+        return float(lowered.replace(".", ""))
     return _parse_number(text)
 
 

@@ -7,12 +7,13 @@ import re
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
+from urllib.parse import urlsplit
 
 from trivet.release.project import keys, patterns
 from trivet.release.project.application import Application
-from trivet.release.project.findings import Report, did_you_mean
-from trivet.release.project.locations import EXPIRES
-from trivet.release.project.reader import Leaf, Table, to_plain
+from trivet.release.project.findings import Report, did_you_mean, unknown
+from trivet.release.project.literals import in_seconds
+from trivet.release.project.reader import Table, to_plain
 from trivet.release.project.section import Section, as_written
 from trivet.release.project.services import VARNISH, Service
 from trivet.user_input import host as host_name
@@ -25,7 +26,7 @@ PRODUCTION = ("production", "master", "main")
 FORBIDDEN_CACHE_HEADERS = ("accept-encoding", "connection", "cookie", "proxy-authorization", "te", "upgrade")
 """Headers that the platform rejects in a cache key: they are hop-by-hop or handled separately."""
 _HEADER = re.compile(r"[A-Za-z0-9-]+")
-_URL = re.compile(r"(?P<scheme>https?)://(?P<host>[^/]+)(?P<path>/.*)?")
+URL = re.compile(r"(?P<scheme>https?)://(?P<host>[^/]+)(?P<path>/.*)?")
 _PLACEHOLDER = re.compile(r"\$?\{[^{}/]*\}")
 PLACEHOLDERS = ("{default}", "{all}")
 
@@ -94,7 +95,6 @@ class Route:
     line: int = 0
 
     def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
         data = asdict(self)
         for item in (data, *data["redirects"]):
             del item["line"]
@@ -117,30 +117,29 @@ def read_routes(
         message = f"no routes are defined; {DEFAULT_URL} is served by the only application, and http redirects to it"
         report.warning(file, 0, "", message)
         return [Route(DEFAULT_URL, DEFAULT_URL, "upstream", applications[0].name)] if applications else []
-    top = Section(table, file, (), report)
-    routes = [route for pair in top if (route := _read_route(top, pair.key, applications, services)) is not None]
+    top = Section(table, file, report)
+    routes = [route for key in top if (route := _read_route(top, key, applications, services)) is not None]
     # An invalid route may have been the upstream route.
     if routes and len(routes) == len(list(top)) and not any(route.type == "upstream" for route in routes):
         report.error(file, routes[0].line, "", "every route is a redirect; at least one needs `type: upstream`")
     _check_primary(top, routes)
-    _check_overridden(file, routes, report)
-    _check_implied_redirects(file, routes, report)
-    _check_hops(file, routes, report)
+    _check_overridden(top, routes)
+    _check_implied_redirects(top, routes)
+    _check_hops(top, routes)
     return routes
 
 
 def _read_route(
     top: Section, key: str, applications: Sequence[Application], services: Sequence[Service]
 ) -> Route | None:
-    match = _URL.fullmatch(key)
+    match = URL.fullmatch(key)
     if match is None:
         top.error(key, "a route must start with http:// or https://, such as `https://{default}/`")
         return None
     if (problem := _host_error(match["host"])) is not None:
         top.error(key, problem)
         return None
-    section = top.section(key)
-    section.check_keys(keys.ROUTE)
+    section = top.section(key, keys.ROUTE)
     top.check_single_line(key, key)
     kind = section.text("type")
     if kind not in TYPES:
@@ -170,14 +169,13 @@ def _read_route(
         id=section.text("id") or None,
         attributes=as_written(section.section("attributes").table),
         cache=_read_cache(section),
-        includes=_read_ssi(section),
+        includes=not _is_off(section, "ssi") and section.section("ssi", keys.SSI).boolean("enabled", False),
         redirects=_read_redirects(section.section("redirects")),
-        line=section.line(),
+        line=section.table.line,
     )
 
 
 def _host_error(host: str) -> str | None:
-    """Return an error message for an invalid route host, or None."""
     for placeholder in _PLACEHOLDER.findall(host):
         if placeholder not in PLACEHOLDERS:
             normalized = f"{{{placeholder.strip('${} ').lower()}}}"
@@ -191,7 +189,7 @@ def _host_error(host: str) -> str | None:
 
 def _target_error(to: str) -> str | None:
     """Return an error message for an invalid redirect target, or None. A bare path would match the same route."""
-    match = _URL.fullmatch(to)
+    match = URL.fullmatch(to)
     if match is None:
         return f"`{to}` is not a valid URL; write `https://{to.lstrip('/')}`"
     unknown_placeholders = [item for item in _PLACEHOLDER.findall(match["host"]) if item not in PLACEHOLDERS]
@@ -200,7 +198,7 @@ def _target_error(to: str) -> str | None:
 
 def normalize_url(url: str) -> str:
     """Return the URL with its host normalized as browsers send it."""
-    match = _URL.fullmatch(url)
+    match = URL.fullmatch(url)
     return f"{match['scheme']}://{host_name(match['host'])}{match['path'] or ''}" if match is not None else url
 
 
@@ -213,14 +211,13 @@ def _read_upstream(section: Section, applications: Sequence[Application], servic
     if not name:
         section.error("upstream", "`upstream` is missing; for example, write `upstream: 'mymagento:http'`")
     elif known and name not in known:
-        section.error("upstream", f"unknown application `{name}`{did_you_mean(name, known)}")
+        section.error("upstream", unknown("application", name, known))
     elif endpoint not in ("", "http", "php"):
         section.error("upstream", f"an application's endpoint must be `http`, not `{endpoint}`")
     return name
 
 
 def _behind_varnish(section: Section, varnish: Service, applications: Sequence[str]) -> str:
-    """Return the name of the application behind a Varnish service."""
     backends = [name for name in dict.fromkeys(varnish.backends or applications) if name in applications]
     if not backends or (len(backends) > 1 and not varnish.backends):
         hint = f"name the application here, such as `{applications[0]}:http`"
@@ -238,9 +235,8 @@ def _behind_varnish(section: Section, varnish: Service, applications: Sequence[s
 def _read_cache(route: Section) -> Cache | None:
     if not route.has("cache") or _is_off(route, "cache"):
         return None
-    section = route.section("cache")
-    section.check_keys(keys.CACHE)
-    seconds = section.number("default_ttl", 0) or 0
+    section = route.section("cache", keys.CACHE)
+    seconds = section.number("default_ttl") or 0
     if seconds < 0:
         section.error("default_ttl", f"must be 0 or more seconds, not {seconds}")
     cache = Cache(seconds, section.texts("cookies", Cache.cookies), section.texts("headers", Cache.headers))
@@ -275,18 +271,9 @@ def _check_cookies(section: Section, cookies: Sequence[str]) -> None:
             report("cookies", f"`{name}` {problem}")
 
 
-def _read_ssi(route: Section) -> bool:
-    if not route.has("ssi") or _is_off(route, "ssi"):
-        return False
-    section = route.section("ssi")
-    section.check_keys(keys.SSI)
-    return section.boolean("enabled", False)
-
-
 def _is_off(route: Section, key: str) -> bool:
     """Return whether the key uses the short form, as in ``cache: false``."""
-    pair = route.table.get(key)
-    return pair is not None and isinstance(pair.value, Leaf) and pair.value.value is False
+    return to_plain(route.value(key)) is False
 
 
 def _read_redirects(section: Section) -> tuple[PathRedirect, ...]:
@@ -296,33 +283,32 @@ def _read_redirects(section: Section) -> tuple[PathRedirect, ...]:
     if not list(paths):
         section.warn_no_effect(["expires"], "without `paths`")
     redirects = []
-    for pair in paths:
-        entry = paths.section(pair.key)
-        entry.check_keys(keys.REDIRECT)
+    for path in paths:
+        entry = paths.section(path, keys.REDIRECT)
         _check_expires(entry)
         regexp = entry.boolean("regexp", False)
         to = entry.text("to")
         entry.check_single_line("to", to)
-        _check_path(paths, pair.key, regexp=regexp)
+        _check_path(paths, path, regexp=regexp)
         if regexp:
-            enabled = (key for key in ("prefix", "append_suffix") if to_plain(entry.table).get(key))
+            enabled = (key for key in ("prefix", "append_suffix") if to_plain(entry.value(key)))
             entry.warn_no_effect(enabled, "with `regexp: true`; use a capture group in `to`")
         if not entry.has("to"):
-            paths.error(pair.key, "a redirect needs `to`")
+            paths.error(path, "a redirect needs `to`")
         elif to.startswith(("{", "http")) and (problem := _target_error(to)) is not None:
             entry.error("to", problem)
-        for name in patterns.undefined_groups(to, pair.key if regexp else None):
+        for name in patterns.undefined_groups(to, path if regexp else None):
             entry.error("to", f"`${name.removeprefix('$')}` is not a capture group of the path's pattern")
         redirects.append(
             PathRedirect(
-                path=pair.key,
+                path=path,
                 to=to,
                 regexp=regexp,
                 prefix=not regexp and entry.boolean("prefix", True),
                 append_suffix=not regexp and entry.boolean("append_suffix", True),
                 code=_read_code(entry),
-                expires=_in_seconds(entry.text("expires", section.text("expires"))),
-                line=pair.line,
+                expires=in_seconds(entry.text("expires", section.text("expires"))),
+                line=paths.line(path),
             )
         )
     return tuple(redirects)
@@ -341,49 +327,38 @@ def _read_code(redirect: Section) -> int:
     if code == 0:
         redirect.warn_no_effect(["code"], "when it is 0; the default of 302 applies")
     elif code is not None and code not in CODES:
-        redirect.error(
-            "code", f"{code} is not a valid redirect code; use one of {', '.join(str(item) for item in CODES)}"
-        )
+        redirect.error("code", f"{code} is not a valid redirect code; use one of {', '.join(map(str, CODES))}")
     return code or 302
 
 
-def _in_seconds(expires: str) -> str:
-    """Convert milliseconds to seconds, because nginx rejects ``ms`` in ``expires``."""
-    return re.sub(r"^([0-9]+)ms$", lambda match: f"{int(match[1]) // 1000}s", expires)
-
-
-def _check_overridden(file: str, routes: Sequence[Route], report: Report) -> None:
-    """Warn about routes that are overridden by another route for the same URL."""
+def _check_overridden(top: Section, routes: Sequence[Route]) -> None:
     by_url = {normalize_url(route.original_url): route for route in routes}
     for route in routes:
         url = normalize_url(route.original_url)
         secure = by_url.get(url.replace("http://", "https://", 1), route)
         if by_url[url] is not route:
             message = f"has no effect: the route on line {by_url[url].line} has the same URL; remove one of them"
-            report.warning(file, route.line, route.url, message)
+            top.warning(route.url, message, route.line)
         elif route.type == secure.type == "upstream" and (
             route.upstream != secure.upstream
             or route.cache not in (None, secure.cache)
             or route.includes > secure.includes
         ):
             message = f"`upstream`, `cache` and `ssi` have no effect: those of `{secure.url}` apply to both schemes"
-            report.warning(file, route.line, route.url, message)
+            top.warning(route.url, message, route.line)
 
 
-def _check_implied_redirects(file: str, routes: Sequence[Route], report: Report) -> None:
+def _check_implied_redirects(top: Section, routes: Sequence[Route]) -> None:
     """Reject HTTPS routes that cannot be the target of the implicit redirect from HTTP."""
     urls = {route.url for route in routes}
     for route in routes:
         if "$" in route.url and route.url.replace("https://", "http://", 1) not in urls:
-            report.error(file, route.line, route.url, "must not contain `$`, which nginx interprets as a variable")
+            top.error(route.url, "must not contain `$`, which nginx interprets as a variable", route.line)
 
 
 def _check_expires(section: Section) -> None:
-    expires = section.text("expires")
-    if expires and not EXPIRES.fullmatch(expires):
-        section.error(
-            "expires", f"`{expires}` is not a valid duration; write -1, or a number with ms, s, m, h, d, w, M or y"
-        )
+    if expires := section.text("expires"):
+        section.check_duration("expires", expires)
 
 
 def _check_primary(top: Section, routes: Sequence[Route]) -> None:
@@ -392,7 +367,7 @@ def _check_primary(top: Section, routes: Sequence[Route]) -> None:
         top.error(route.url, f"only one route can be primary, and `{primary[0].url}` already is")
 
 
-def _check_hops(file: str, routes: Sequence[Route], report: Report) -> None:
+def _check_hops(top: Section, routes: Sequence[Route]) -> None:
     """Report redirect chains and redirect loops."""
     by_host: dict[str, list[Route]] = {}
     for route in routes:
@@ -401,14 +376,14 @@ def _check_hops(file: str, routes: Sequence[Route], report: Report) -> None:
     for route in routes:
         for redirect in route.redirects:
             for other in by_host.get(_host(redirect.to), ()):
-                key = ".".join((route.url, "redirects", "paths", redirect.path))
+                key = f"{route.url}.redirects.paths.{redirect.path}"
                 target = f"`{redirect.path}` points to {_host(redirect.to)}, which redirects to {other.to}"
                 if _is_loop(route, redirect, other):
-                    report.error(file, redirect.line, key, f"{target}: a loop")
+                    top.error(key, f"{target}: a loop", redirect.line)
                 else:
-                    report.warning(file, redirect.line, key, f"{target}: two hops")
+                    top.warning(key, f"{target}: two hops", redirect.line)
         if route.type == "redirect" and _with_root_slash(route.to) == _with_root_slash(route.url):
-            report.error(file, route.line, route.url, "this route redirects to itself")
+            top.error(route.url, "this route redirects to itself", route.line)
 
 
 def _is_loop(route: Route, redirect: PathRedirect, other: Route) -> bool:
@@ -420,12 +395,12 @@ def _is_loop(route: Route, redirect: PathRedirect, other: Route) -> bool:
 
 
 def _host(url: str) -> str:
-    match = _URL.match(url)
+    match = URL.match(url)
     return host_name(match["host"]) if match is not None else ""
 
 
 def _path(url: str) -> str:
-    match = _URL.match(url)
+    match = URL.match(url)
     return (match["path"] if match is not None else url) or "/"
 
 
@@ -480,3 +455,12 @@ def _expand_url(url: str, domains: Sequence[str], environment: str) -> list[str]
 
 def _resolve_target(to: str, domains: Sequence[str]) -> str:
     return normalize_url(to.replace("{default}", domains[0]) if domains else to)
+
+
+def resolve_store_hosts(configured_host: str, routes: Sequence[Route]) -> list[str]:
+    """Return the actual host names for a host in ``.trivet.yaml``, given the environment's resolved routes.
+
+    Outside production, a literal domain becomes a subdomain.
+    """
+    pairs = ((urlsplit(normalize_url(route.original_url)).netloc, urlsplit(route.url).netloc) for route in routes)
+    return sorted({host for original, host in pairs if configured_host in (original, host)})

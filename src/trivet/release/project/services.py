@@ -9,7 +9,7 @@ from dataclasses import asdict, dataclass
 from typing import Any
 
 from trivet.release.project import keys
-from trivet.release.project.findings import Report, did_you_mean
+from trivet.release.project.findings import Report, did_you_mean, unknown
 from trivet.release.project.reader import Table, to_plain
 from trivet.release.project.section import Section
 
@@ -19,6 +19,7 @@ PRIVILEGES = ("ro", "rw", "admin")
 DATABASES = ("mysql", "mariadb")
 VARNISH = "varnish"
 DEFAULT_SCHEMA = "main"
+MAX_DATABASE_NAME_LENGTH = 64
 CONTAINER_ID = re.compile(r"(?!app$)[a-z](?:[a-z0-9-]{0,40}[a-z0-9])?")
 """Service ids that are valid as container names in a branch environment."""
 
@@ -30,18 +31,18 @@ class Family:
     Attributes:
         endpoints: Endpoint names; the first is the default.
         disk: Whether the service stores data on its own disk.
-        oldest: Minimum version required by Magento 2.4.3; None if there is no minimum.
+        oldest: Minimum version required by Magento 2.4.3; empty if there is no minimum.
         served: Whether Trivet provides this service.
     """
 
     endpoints: tuple[str, ...]
     disk: bool = True
-    oldest: tuple[int, ...] | None = None
+    oldest: str = ""
     served: bool = True
 
 
-_MYSQL = Family(("mysql",), oldest=(10, 4))
-_REDIS = Family(("redis", "redis-replica"), disk=False, oldest=(6,))
+_MYSQL = Family(("mysql",), oldest="10.4")
+_REDIS = Family(("redis", "redis-replica"), disk=False, oldest="6")
 _VALKEY = Family(("valkey", "valkey-replica"), disk=False)
 FAMILIES: Mapping[str, Family] = {
     "mysql": _MYSQL,
@@ -51,9 +52,9 @@ FAMILIES: Mapping[str, Family] = {
     "valkey": _VALKEY,
     "valkey-persistent": Family(_VALKEY.endpoints),
     "opensearch": Family(("opensearch",)),
-    "elasticsearch": Family(("elasticsearch",), oldest=(7,)),
+    "elasticsearch": Family(("elasticsearch",), oldest="7"),
     "rabbitmq": Family(("rabbitmq",)),
-    "solr": Family(("solr",), oldest=(9,)),
+    "solr": Family(("solr",), oldest="9"),
     **{
         name: Family((endpoint,), served=False)
         for name, endpoint in {
@@ -107,7 +108,6 @@ class Service:
         return FAMILIES[self.type].served
 
     def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
         data = asdict(self)
         del data["line"], data["backends"]
         return {**data, "endpoints": list(self.endpoints)}
@@ -117,9 +117,8 @@ def read_services(table: Table | None, file: str, report: Report) -> tuple[Servi
     """Parse the services and add problems to ``report``. Services with an invalid id or type are omitted."""
     if table is None:
         return ()
-    top = Section(table, file, (), report)
-    services = [_read_service(top, pair.key) for pair in top]
-    return tuple(service for service in services if service is not None)
+    top = Section(table, file, report)
+    return tuple(service for name in top if (service := _read_service(top, name)))
 
 
 def _read_service(top: Section, name: str) -> Service | None:
@@ -137,8 +136,7 @@ def _read_service(top: Section, name: str) -> Service | None:
     section.check_keys(keys.SERVICE)
     family = FAMILIES[kind]
     _check_version(section, kind, version, family)
-    configuration = section.section("configuration")
-    configuration.check_keys(keys.CONFIGURATION)
+    configuration = section.section("configuration", keys.CONFIGURATION)
     if configuration.has("properties"):
         advice = "set `database_max_allowed_packet_mib` or `database_extra_settings` in the inventory"
         configuration.warning("properties", f"is ignored: {advice}")
@@ -158,9 +156,9 @@ def _read_service(top: Section, name: str) -> Service | None:
         type=kind,
         version=version,
         disk_mb=read_disk(section) if family.disk else section.number("disk"),
-        endpoints=_endpoints(family, configuration),
+        endpoints=tuple(configuration.section("endpoints")) or family.endpoints,
         configuration=settings,
-        line=section.line(),
+        line=section.table.line,
         backends=_backends(section) if kind == VARNISH else (),
     )
 
@@ -180,7 +178,7 @@ def _check_family(section: Section, configuration: Section, kind: str) -> None:
 
 def _backends(section: Section) -> tuple[str, ...]:
     """Return the targets of a service's relationships, written in the short or long form."""
-    relationships = to_plain(section.table).get("relationships")
+    relationships = to_plain(section.value("relationships"))
     return tuple(
         str((target.get("service") if isinstance(target, dict) else target) or name).partition(":")[0]
         for name, target in (relationships.items() if isinstance(relationships, dict) else ())
@@ -195,54 +193,47 @@ def read_disk(section: Section) -> int | None:
     return size
 
 
-def is_older(version: str, than: tuple[int, ...]) -> bool:
-    """Return whether a version such as ``10.0`` is below ``(10, 4)``; False if it has no digits."""
-    numbers = tuple(int(part) for part in re.findall(r"\d+", version))
-    return bool(numbers) and numbers < than[: len(numbers)]
+def qualified_schema(application: str, service: str, schema: str) -> str:
+    """Join the names that identify a database. The default service and the default schema are left out."""
+    parts = [application, *([service] if service not in (*DATABASES, "database") else [])]
+    return "_".join([*parts, *([schema] if schema != DEFAULT_SCHEMA else [])])
+
+
+def is_older(version: str, than: str) -> bool:
+    """Return whether a version such as ``10.0`` is below ``10.4``; False if it has no digits."""
+    numbers, minimum = (list(map(int, re.findall(r"\d+", text))) for text in (version, than))
+    return numbers < minimum[: len(numbers)]
 
 
 def _check_version(section: Section, kind: str, version: str, family: Family) -> None:
     if not version:
         section.warning("type", f"`{kind}` has no version; for example, write `{kind}:1.2`")
-    elif family.oldest is not None and is_older(version, family.oldest):
-        minimum = ".".join(str(part) for part in family.oldest)
-        section.warning(
-            "type", f"`{kind}:{version}` has reached end of life; {kind} {minimum} or later is provided instead"
-        )
-
-
-def _endpoints(family: Family, configuration: Section) -> tuple[str, ...]:
-    """Return the configured endpoint names, or the family's defaults."""
-    configured = (
-        tuple(pair.key for pair in configuration.section("endpoints")) if configuration.has("endpoints") else ()
-    )
-    return configured or family.endpoints
+    elif is_older(version, family.oldest):
+        instead = f"{kind} {family.oldest} or later is provided instead"
+        section.warning("type", f"`{kind}:{version}` has reached end of life; {instead}")
 
 
 def _check_mysql(configuration: Section, schemas: tuple[str, ...]) -> None:
     endpoints = configuration.section("endpoints")
     granted: set[str] = set()
-    for pair in endpoints:
-        endpoint = endpoints.section(pair.key)
-        endpoint.check_keys(keys.ENDPOINT)
+    for name in endpoints:
+        endpoint = endpoints.section(name, keys.ENDPOINT)
         default = endpoint.text("default_schema")
         if default and default not in schemas:
-            endpoint.error("default_schema", f"unknown schema `{default}`{did_you_mean(default, schemas)}")
+            endpoint.error("default_schema", unknown("schema", default, schemas))
         privileges = endpoint.section("privileges")
-        granted |= {entry.key for entry in privileges}
+        granted.update(privileges)
         if not list(privileges):
             endpoints.warning(
-                pair.key, "has no `privileges`, so it cannot access any database; add `privileges: {main: admin}`"
+                name, "has no `privileges`, so it cannot access any database; add `privileges: {main: admin}`"
             )
         elif default in schemas and not privileges.has(default):
             endpoint.warning("default_schema", f"the endpoint cannot use `{default}`; add it to `privileges`")
-        for entry in privileges:
-            if entry.key not in schemas:
-                privileges.error(entry.key, f"unknown schema `{entry.key}`{did_you_mean(entry.key, schemas)}")
-            if (privilege := privileges.text(entry.key)) not in PRIVILEGES:
-                privileges.error(
-                    entry.key, f"`{privilege}` is not a valid privilege; use one of {', '.join(PRIVILEGES)}"
-                )
+        for schema in privileges:
+            if schema not in schemas:
+                privileges.error(schema, unknown("schema", schema, schemas))
+            if (privilege := privileges.text(schema)) not in PRIVILEGES:
+                privileges.error(schema, f"`{privilege}` is not a valid privilege; use one of {', '.join(PRIVILEGES)}")
     if granted and (unused := [schema for schema in schemas if schema not in granted]):
         configuration.warning("schemas", f"`{unused[0]}` is not created, because no endpoint has `privileges` for it")
     properties = configuration.section("properties")

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.release.project import keys
-from trivet.release.project.findings import did_you_mean
+from trivet.release.project.findings import unknown
 from trivet.release.project.section import Section
 
 DEFAULT_CORE = "collection1"
@@ -47,12 +47,11 @@ class Core:
 
 
 def read_cores(configuration: Section, repository: Path) -> dict[str, Core]:
-    """Return a service's cores by name, and report problems."""
     cores, by_name = configuration.section("cores"), {}
-    for pair in cores:
-        if not NAME.fullmatch(pair.key):
-            cores.error(pair.key, "is reserved or not a valid core name; use letters, digits, `_`, `.` and `-`")
-        by_name[pair.key] = _read_core(cores.section(pair.key), configuration.section("configsets"), repository)
+    for name in cores:
+        if not NAME.fullmatch(name):
+            cores.error(name, "is reserved or not a valid core name; use letters, digits, `_`, `.` and `-`")
+        by_name[name] = _read_core(cores.section(name), configuration.section("configsets"), repository)
     if by_name and configuration.has("core_config"):
         configuration.error("core_config", "cannot be used with `cores`; move it to the `conf_dir` of one core")
     if not by_name:
@@ -60,13 +59,12 @@ def read_cores(configuration: Section, repository: Path) -> dict[str, Core]:
         by_name[DEFAULT_CORE] = Core(f"{configuration.file}: {configuration.name()}", files)
     configsets = configuration.section("configsets")
     used = {core.configset for core in by_name.values()}
-    configsets.warn_no_effect((pair.key for pair in configsets if pair.key not in used), "because no core uses it")
+    configsets.warn_no_effect((name for name in configsets if name not in used), "because no core uses it")
     endpoints = configuration.section("endpoints")
-    for pair in endpoints:
-        endpoint = endpoints.section(pair.key)
-        endpoint.check_keys(keys.SOLR_ENDPOINT)
+    for name in endpoints:
+        endpoint = endpoints.section(name, keys.SOLR_ENDPOINT)
         if (core := endpoint.text("core", DEFAULT_CORE)) not in by_name:
-            endpoint.error("core", f"unknown core `{core}`{did_you_mean(core, by_name)}")
+            endpoint.error("core", unknown("core", core, by_name))
     if not list(endpoints) and len(by_name) > 1 and DEFAULT_CORE not in by_name:
         configuration.error("cores", "no endpoint uses these cores; add `endpoints`, each with its `core`")
     return by_name
@@ -101,8 +99,7 @@ def _read_core(core: Section, configsets: Section, repository: Path) -> Core:
     elif configsets.has(configset):
         files = _archive_files(configsets, configset, repository, properties.get("config"))
     elif configset != BUILT_IN:
-        known = [pair.key for pair in configsets]
-        core.error("core_properties", f"unknown configset `{configset}`{did_you_mean(configset, known)}")
+        core.error("core_properties", unknown("configset", configset, list(configsets)))
     return Core(f"{core.file}: {core.name()}", files, properties, configset)
 
 

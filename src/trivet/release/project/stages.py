@@ -12,7 +12,7 @@ from typing import Any
 
 from trivet.release.project import keys
 from trivet.release.project.findings import Report, did_you_mean
-from trivet.release.project.reader import Leaf, Listing, Table, to_plain
+from trivet.release.project.reader import Table, to_plain
 from trivet.release.project.section import Section
 
 STAGES = ("global", "build", "deploy", "post-deploy")
@@ -28,7 +28,6 @@ class Variable:
     between: tuple[int, int] | None = None
 
 
-_ALL = STAGES
 _GLOBAL = ("global",)
 _BUILD = ("build",)
 _DEPLOY = ("deploy",)
@@ -87,7 +86,7 @@ VARIABLES: Mapping[str, Variable] = {
     "USE_LUA_ON_GC": Variable("boolean", _DEPLOY),
     "VALKEY_BACKEND": Variable("string", _DEPLOY, (*_BACKENDS, "symfony_l2")),
     "VALKEY_USE_SLAVE_CONNECTION": Variable("boolean", _GLOBAL_DEPLOY),
-    "VERBOSE_COMMANDS": Variable("string", _ALL, ("", "-v", "-vv", "-vvv")),
+    "VERBOSE_COMMANDS": Variable("string", STAGES, ("", "-v", "-vv", "-vvv")),
     "WARM_UP_CONCURRENCY": Variable("integer", _POST),
     "WARM_UP_PAGES": Variable("array", _POST),
     "X_FRAME_CONFIGURATION": Variable("string", _GLOBAL),
@@ -98,27 +97,23 @@ def check_stages(table: Table | None, file: str, report: Report) -> None:
     """Report everything that ece-tools would reject. ``table`` is None for a missing or empty file."""
     if table is None:
         return
-    top = Section(table, file, (), report)
+    top = Section(table, file, report)
     top.check_keys(keys.STAGES_FILE)
-    top.section("log").check_keys(keys.LOGS)
-    system = top.section("system")
-    system.check_keys(keys.SYSTEM)
-    system.section("variables").check_keys(keys.SYSTEM_VARIABLES)
+    top.section("log", keys.LOGS)
+    top.section("system", keys.SYSTEM).section("variables", keys.SYSTEM_VARIABLES)
     stages = top.section("stage")
-    for pair in stages:
-        if pair.key not in STAGES:
-            stages.error(
-                pair.key,
-                f"The stage {pair.key} is not allowed; use one of {', '.join(STAGES)}{did_you_mean(pair.key, STAGES)}",
-            )
+    for name in stages:
+        if name not in STAGES:
+            advice = f"use one of {', '.join(STAGES)}{did_you_mean(name, STAGES)}"
+            stages.error(name, f"The stage {name} is not allowed; {advice}")
             continue
-        stage = stages.section(pair.key)
-        for entry in stage:
-            _check_variable(stage, pair.key, entry.key, entry.value)
+        stage = stages.section(name)
+        for variable in stage:
+            _check_variable(stage, name, variable)
 
 
-def _check_variable(stage: Section, stage_name: str, name: str, value: Leaf | Listing | Table) -> None:
-    variable = VARIABLES.get(name)
+def _check_variable(stage: Section, stage_name: str, name: str) -> None:
+    variable, value = VARIABLES.get(name), stage.value(name)
     subject = f"The {name} variable"
     if variable is None:
         stage.error(name, f"{subject} is not allowed in configuration{did_you_mean(name, VARIABLES)}")

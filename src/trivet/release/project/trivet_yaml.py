@@ -11,7 +11,7 @@ from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from trivet.node.specs.magento import STATIC_AUTO, STATIC_ON_DEPLOY
-from trivet.release.project.findings import Report, did_you_mean
+from trivet.release.project.findings import Report, did_you_mean, unknown
 from trivet.release.project.keys import TRIVET_APPLICATION, TRIVET_YAML
 from trivet.release.project.reader import Table
 from trivet.release.project.section import BOOLEAN_WORDS, Section, as_written
@@ -57,7 +57,6 @@ class TrivetSettings:
         return None if self.hold in HOLD_MODES else self.hold
 
     def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
         return {**asdict(self), "warm_up": list(self.warm_up), "public": list(self.public)}
 
 
@@ -66,14 +65,14 @@ def read_trivet_yaml(table: Table | None, applications: Sequence[str], report: R
     settings = {name: TrivetSettings() for name in applications}
     if table is None:
         return settings
-    top = Section(table, FILE, (), report)
+    top = Section(table, FILE, report)
     top.check_keys(TRIVET_YAML)
     section = top.section("applications")
-    for pair in section:
-        if pair.key not in settings:
-            section.error(pair.key, f"unknown application `{pair.key}`{did_you_mean(pair.key, applications)}")
+    for key in section:
+        if key not in settings:
+            section.error(key, unknown("application", key, applications))
             continue
-        settings[pair.key] = _read_settings(section.section(pair.key))
+        settings[key] = _read_settings(section.section(key))
     return settings
 
 
@@ -87,16 +86,14 @@ def _read_settings(section: Section) -> TrivetSettings:
         static=section.text("static", TrivetSettings.static),
         stores=_read_stores(section.section("stores")),
         env=_read_env(section.section("env")),
-        public=section.texts("public", ()),
+        public=section.texts("public"),
     )
     for prefix in settings.public:
         if not re.fullmatch(r"/[^\x00-\x1f\x7f*?]+", prefix):
             section.error("public", f"`{prefix}` must be the start of a path, such as `/media/import/feeds/`")
     if settings.static not in STATIC_MODES:
-        section.error(
-            "static",
-            f"`{settings.static}` must be {' or '.join(STATIC_MODES)}{did_you_mean(settings.static, STATIC_MODES)}",
-        )
+        hint = did_you_mean(settings.static, STATIC_MODES)
+        section.error("static", f"`{settings.static}` must be {' or '.join(STATIC_MODES)}{hint}")
     if not settings.health_page.startswith("/"):
         section.error("health_page", f"`{settings.health_page}` must be a path that starts with a slash")
     for page in settings.warm_up:
@@ -109,12 +106,12 @@ def _read_settings(section: Section) -> TrivetSettings:
 
 def _read_stores(section: Section) -> dict[str, str]:
     stores = {}
-    for pair in section:
-        name, code = host(pair.key), section.text(pair.key)
+    for key in section:
+        name, code = host(key), section.text(key)
         if not is_host(name.replace("{default}", "example.com")):
-            section.error(pair.key, f"`{pair.key}` is not a host name; write it without scheme, port and path")
+            section.error(key, f"`{key}` is not a host name; write it without scheme, port and path")
         elif not STORE.fullmatch(code):
-            section.error(pair.key, f"`{code}` is not a store code; write `CODE` or `website:CODE`")
+            section.error(key, f"`{code}` is not a store code; write `CODE` or `website:CODE`")
         else:
             stores[name] = code
     return stores
@@ -122,15 +119,15 @@ def _read_stores(section: Section) -> dict[str, str]:
 
 def _read_env(section: Section) -> dict[str, Any]:
     values = {}
-    for pair in section:
-        if pair.key in MANAGED:
-            section.error(pair.key, f"cannot be set here; {MANAGED[pair.key]}")
+    for key in section:
+        if key in MANAGED:
+            section.error(key, f"cannot be set here; {MANAGED[key]}")
             continue
-        value = as_written(pair.value)
+        value = as_written(section.value(key))
         if f'"{CONSTANT_TAG} ' in json.dumps(value):
-            section.error(pair.key, "must hold plain values only; write a PHP constant as its value")
+            section.error(key, "must hold plain values only; write a PHP constant as its value")
         else:
-            values[pair.key] = value
+            values[key] = value
     return values
 
 

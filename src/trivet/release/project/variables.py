@@ -14,6 +14,7 @@ from trivet.user_input import VARIABLE_NAME
 
 ENVIRONMENT, INI, BUILD = "env:", "php:", "build:"
 """Prefixes of process environment variables, PHP settings and build-only variables."""
+PLATFORM_PREFIXES = ("MAGENTO_CLOUD_", "PLATFORM_")
 NAME = re.compile(VARIABLE_NAME)
 
 
@@ -23,12 +24,10 @@ def for_builds(variables: Mapping[str, str]) -> dict[str, str]:
 
 
 def for_processes(variables: Mapping[str, str]) -> dict[str, str]:
-    """Return the process environment variables, without their prefix."""
     return _with_prefix(variables, ENVIRONMENT)
 
 
 def for_php(variables: Mapping[str, str]) -> dict[str, str]:
-    """Return the PHP settings, without their prefix."""
     return _with_prefix(variables, INI)
 
 

@@ -14,13 +14,18 @@ from trivet.node.specs.registry import BACKENDS
 from trivet.node.specs.service_spec import Port, SettingValues
 from trivet.release.project.application import Application, Relationship
 from trivet.release.project.check import Project
-from trivet.release.project.services import DATABASES, DEFAULT_SCHEMA, Service
+from trivet.release.project.services import (
+    DATABASES,
+    DEFAULT_SCHEMA,
+    MAX_DATABASE_NAME_LENGTH,
+    Service,
+    qualified_schema,
+)
 from trivet.release.project.solr import endpoint_core
 
 HOST = "127.0.0.1"
 REPLICA_SUFFIXES = ("-slave", "-replica")
 """Suffixes that mark a relationship or endpoint as read-only."""
-MAX_DATABASE_NAME_LENGTH = 64
 _REDIS = ("redis", "redis-persistent", "valkey", "valkey-persistent")
 _CACHES = ("redis", "valkey")
 """The relationship names under which ece-tools looks for the cache."""
@@ -91,11 +96,6 @@ ServiceLocator = Callable[[Relationship, Service], tuple[str, int]]
 """Returns the host and port of a relationship's service."""
 
 
-def local_proxy_locator(settings: SettingValues) -> ServiceLocator:
-    """Return a locator that points every relationship to the node's local proxy."""
-    return lambda item, service: (HOST, settings[_port(item, service)])
-
-
 def resolve_relationships(
     project: Project,
     application: Application,
@@ -121,27 +121,41 @@ def resolve_relationships(
     Raises:
         InputError: A relationship refers to an unknown or unsupported service.
     """
-    addresses = applications or {}
-    by_name: dict[str, ServiceAccess] = {}
-    for item in application.relationships:
-        by_name[item.name] = _resolve(
-            project, application, item, settings, logins, locate or local_proxy_locator(settings), addresses
+    services = {service.id: service for service in project.services}
+
+    def resolve(item: Relationship) -> ServiceAccess:
+        service = services.get(item.service)
+        if service is None:
+            return _application_access(project, item, settings, applications or {})
+        if service.type not in SCHEMES:
+            raise InputError(f"relationship {item.name}: {service.label} is not supported", "trivet project check")
+        login = logins.get((service.id, item.endpoint), Login())
+        host, port = locate(item, service) if locate else (HOST, settings[_port(item, service)])
+        return ServiceAccess(
+            service=service.id,
+            endpoint=item.endpoint,
+            type=service.label,
+            scheme=SCHEMES[service.type],
+            host=host,
+            port=port,
+            path=_path(application, item, service, settings),
+            username=login.username,
+            password=login.password,
+            query={"is_master": not _is_read_only(item)} if service.type in DATABASES else {},
         )
+
+    by_name = {item.name: resolve(item) for item in application.relationships}
+    caches = [item for item in application.relationships if item.name in _CACHES]
     aliases = [(item, f"{item.name}-slave") for item in application.relationships]
-    aliases += [
-        (item, f"{name}-slave") for item in application.relationships if item.name in _CACHES for name in _CACHES
-    ]
+    aliases += [(item, f"{name}-slave") for item in caches for name in _CACHES]
     if not any(f"{name}-session" in by_name for name in _CACHES):
-        aliases += [(item, f"{item.name}-session") for item in application.relationships if item.name in _CACHES]
+        aliases += [(item, f"{item.name}-session") for item in caches]
     for item, alias in aliases:
-        service = _find_service(project, item)
+        service = services.get(item.service)
         if service is None or _is_read_only(item) or alias in by_name:
             continue
         if service.type in DATABASES or (service.type in _REDIS and not _stores_sessions(item, service)):
-            aliased = replace(item, name=alias)
-            by_name[alias] = _resolve(
-                project, application, aliased, settings, logins, locate or local_proxy_locator(settings), addresses
-            )
+            by_name[alias] = resolve(replace(item, name=alias))
     return by_name
 
 
@@ -150,8 +164,7 @@ def database_name(application: str, service: str, schema: str) -> str:
 
     The default schema of the default service is named after the application. Raises InputError if the name is too long.
     """
-    parts = [application, *([service] if service not in (*DATABASES, "database") else [])]
-    name = re.sub(r"[^a-z0-9_]", "_", "_".join([*parts, *([schema] if schema != DEFAULT_SCHEMA else [])]).lower())
+    name = re.sub(r"[^a-z0-9_]", "_", qualified_schema(application, service, schema).lower())
     if len(name) > MAX_DATABASE_NAME_LENGTH:
         raise InputError(f"the database name {name} for schema {schema} of {application} is too long")
     return name
@@ -168,45 +181,14 @@ def endpoint_privileges(service: Service, endpoint: str) -> Mapping[str, str]:
     return {str(schema): "admin" for schema in service.configuration.get("schemas") or [DEFAULT_SCHEMA]}
 
 
-def _resolve(
-    project: Project,
-    application: Application,
-    relationship: Relationship,
-    settings: SettingValues,
-    logins: Mapping[tuple[str, str], Login],
-    locate: ServiceLocator,
-    applications: Mapping[str, str],
+def _application_access(
+    project: Project, item: Relationship, settings: SettingValues, addresses: Mapping[str, str]
 ) -> ServiceAccess:
-    service = _find_service(project, relationship)
-    if service is None:
-        other = next((candidate for candidate in project.applications if candidate.name == relationship.service), None)
-        if other is None:
-            raise InputError(
-                f"relationship {relationship.name}: unknown service {relationship.service}", "trivet project check"
-            )
-        label = f"{other.runtime}:{other.version}"
-        host = applications.get(other.name, HOST)
-        return ServiceAccess(other.name, "http", label, "http", host, settings[web.NGINX_PORT])
-    if service.type not in SCHEMES:
-        raise InputError(f"relationship {relationship.name}: {service.label} is not supported", "trivet project check")
-    login = logins.get((service.id, relationship.endpoint), Login())
-    host, port = locate(relationship, service)
-    return ServiceAccess(
-        service=service.id,
-        endpoint=relationship.endpoint,
-        type=service.label,
-        scheme=SCHEMES[service.type],
-        host=host,
-        port=port,
-        path=_path(application, relationship, service, settings),
-        username=login.username,
-        password=login.password,
-        query={"is_master": not _is_read_only(relationship)} if service.type in DATABASES else {},
-    )
-
-
-def _find_service(project: Project, item: Relationship) -> Service | None:
-    return next((service for service in project.services if service.id == item.service), None)
+    for other in project.applications:
+        if other.name == item.service:
+            label, host = f"{other.runtime}:{other.version}", addresses.get(other.name, HOST)
+            return ServiceAccess(other.name, "http", label, "http", host, settings[web.NGINX_PORT])
+    raise InputError(f"relationship {item.name}: unknown service {item.service}", "trivet project check")
 
 
 def _is_read_only(item: Relationship) -> bool:

@@ -6,14 +6,14 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from trivet.errors import InputError
+from trivet.release.project.literals import CONTROL, double_quoted
 
 
 def quoted(text: str) -> str:
     """Quote a string; nginx still expands variables in it. Raises InputError for control characters."""
-    if any(ord(character) < 32 or ord(character) == 127 for character in text):
+    if CONTROL.search(text):
         raise InputError(f"{text!r} contains a control character, which is not allowed in nginx configuration")
-    escaped = text.replace("\\", "\\\\").replace('"', '\\"')
-    return f'"{escaped}"'
+    return double_quoted(text)
 
 
 def literal(text: str) -> str:
@@ -24,5 +24,8 @@ def literal(text: str) -> str:
 
 
 def block(head: str, lines: Iterable[str]) -> list[str]:
-    """Return the lines of a block, with its body indented."""
     return [f"{head} {{", *(f"    {line}" if line else line for line in lines), "}"]
+
+
+def regex_location(pattern: str, lines: Iterable[str]) -> list[str]:
+    return block(f"location ~ {quoted(pattern)}", lines)

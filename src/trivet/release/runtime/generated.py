@@ -60,8 +60,9 @@ def with_release_mounts(
 
 
 def runs_magento(application: Application, files: Path, sbom: Path | None) -> bool:
-    """Return whether an application is Magento. Takes the same arguments as :func:`with_release_mounts`."""
-    return is_magento(files / application.root.strip("/")) or _sbom_lists_magento(sbom)
+    if is_magento(files / application.root.strip("/")):
+        return True
+    return sbom is not None and sbom.is_file() and PACKAGE in sbom.read_text(encoding="utf-8")
 
 
 def is_magento(folder: Path) -> bool:
@@ -74,10 +75,6 @@ def is_magento(folder: Path) -> bool:
         return any(MAGENTO_PACKAGES.fullmatch(str(name).lower()) for name in required)
     except (OSError, ValueError, KeyError, TypeError):
         return False
-
-
-def _sbom_lists_magento(sbom: Path | None) -> bool:
-    return sbom is not None and sbom.is_file() and PACKAGE in sbom.read_text(encoding="utf-8")
 
 
 def _is_scd_on_demand(application: Application, files: Path, custom: Mapping[str, str]) -> bool:

@@ -15,6 +15,7 @@ from typing import Any
 
 from trivet.node.specs.application import BUILT
 from trivet.release.project.application import Application
+from trivet.release.project.literals import in_seconds
 from trivet.release.project.patterns import Pattern, convert_pattern, substitute_groups
 from trivet.release.runtime.paths import ReleasePaths, find_mount
 
@@ -87,7 +88,6 @@ def build_areas(application: Application, paths: ReleasePaths) -> tuple[Area, ..
 
 
 def find_area(candidates: tuple[Area, ...], path: str) -> Area | None:
-    """Return the area that serves a URL path."""
     for area in candidates:
         if path.startswith(f"{area.prefix}/") or (area.itself and path == area.prefix):
             return area
@@ -106,27 +106,18 @@ def _location_areas(application: Application, paths: ReleasePaths, key: str) -> 
         return
     root = posixpath.normpath(str(root).strip("/") or ".")
     document_root = _joined(paths.home, root)
-    yield _area(application, paths, root, prefix, itself, document_root, answers, rules)
+
+    def area(path: str, url_prefix: str, matches_itself: bool) -> Area:
+        folder = paths.on_host(application, path)
+        built = _joined(paths.release, f"{BUILT}/{path}") if find_mount(application, path) else None
+        return Area(url_prefix, matches_itself, folder, built, _joined(paths.home, path), document_root, answers, rules)
+
+    yield area(root, prefix, itself)
     for mount in application.mounts:
         relative_path = posixpath.relpath(mount.path, root)
         url_path = f"{prefix}/{relative_path}"
         if relative_path.split("/")[0] not in (".", "..") and _owning_location(application, url_path) == key:
-            yield _area(application, paths, mount.path, url_path, True, document_root, answers, rules)
-
-
-def _area(
-    application: Application,
-    paths: ReleasePaths,
-    path: str,
-    prefix: str,
-    itself: bool,
-    document_root: str,
-    answers: LocationSettings,
-    rules: tuple[Rule, ...],
-) -> Area:
-    folder = paths.on_host(application, path)
-    built = _joined(paths.release, f"{BUILT}/{path}") if find_mount(application, path) is not None else None
-    return Area(prefix, itself, folder, built, _joined(paths.home, path), document_root, answers, rules)
+            yield area(mount.path, url_path, True)
 
 
 def _owning_location(application: Application, path: str) -> str:
@@ -152,22 +143,15 @@ def _merge_settings(
     passthru = config.get("passthru", base.passthru)
     if isinstance(config.get("passthru"), str):
         passthru = substitute_groups(config["passthru"], variables)
+    expires = in_seconds(str(config.get("expires", base.expires)))
     buffering = config.get("request_buffering") or {}
     return LocationSettings(
         passthru=passthru,
         index=tuple(str(name) for name in config.get("index") or base.index),
-        expires=_expires(config["expires"]) if "expires" in config else base.expires,
+        expires="off" if expires == "-1" else expires,
         scripts=bool(config.get("scripts", base.scripts)),
         allow=bool(config.get("allow", base.allow)),
         headers={name: str(value) for name, value in (config.get("headers") or base.headers).items()},
         buffered=buffering.get("enabled", base.buffered),
         largest_request=str(buffering.get("max_request_size", base.largest_request)),
     )
-
-
-def _expires(duration: Any) -> str:
-    """Convert a duration for nginx's ``expires``, which does not accept milliseconds."""
-    text = str(duration)
-    if text.endswith("ms"):
-        return f"{int(text[:-2]) // 1000}s"
-    return "off" if text == "-1" else text

@@ -112,12 +112,16 @@ def databases_before_build(repository: Path, supported: Sequence[str]) -> Accept
 
 def accepted_databases(release: Path) -> AcceptedDatabases | None:
     """Return the databases that a release accepts; None if it is not Magento or defines no patterns."""
-    etc = next((path for path in _etc_folders(release) if (path / "di.xml").is_file()), None)
-    return _read(release, etc) if etc is not None else None
+    # ece-tools copies the directory that the build saved over the mount.
+    for base in (BUILT, "", *BASES):
+        if (release / base / ETC / "di.xml").is_file():
+            return _read(release, release / base / ETC)
+    return None
 
 
 def _read(release: Path, etc: Path) -> AcceptedDatabases | None:
-    disabled = _disabled_modules(etc)
+    config = etc / "config.php"
+    disabled = DISABLED.findall(config.read_text(encoding="utf-8", errors="replace")) if config.is_file() else []
     patterns: dict[str, str | None] = {}
     replaced = False
     for path in [*sorted(etc.glob("*di.xml")), *sorted(etc.glob("*/*di.xml")), *_module_di_files(release)]:
@@ -126,13 +130,6 @@ def _read(release: Path, etc: Path) -> AcceptedDatabases | None:
         replaced = replaced or _overrides_check(root)
         patterns |= _patterns(root)
     return AcceptedDatabases(patterns, replaced) if patterns or replaced else None
-
-
-def _etc_folders(release: Path) -> Iterator[Path]:
-    """Yield the possible ``app/etc`` directories; ece-tools copies the build's saved one over the mount."""
-    yield release / BUILT / ETC
-    yield release / ETC
-    yield from (release / base / ETC for base in BASES)
 
 
 def _module_di_files(release: Path) -> Iterator[Path]:
@@ -174,7 +171,6 @@ def _patterns(root: ElementTree.Element) -> dict[str, str | None]:
 
 
 def _overrides_check(root: ElementTree.Element) -> bool:
-    """Return whether the file defines a preference or plugin for the version check."""
     return any(_refers_to_provider(item, "for") for item in root.iter("preference")) or any(
         _refers_to_provider(kind, "name") and kind.find("plugin") is not None for kind in root.iter("type")
     )
@@ -201,14 +197,7 @@ def _matches(pattern: str | None, mariadb: str) -> bool:
         return True
 
 
-def _disabled_modules(etc: Path) -> frozenset[str]:
-    """Return the names of the modules that ``config.php`` disables."""
-    path = etc / "config.php"
-    return frozenset(DISABLED.findall(path.read_text(encoding="utf-8", errors="replace")) if path.is_file() else ())
-
-
 def _module_name(di: Path) -> str | None:
-    """Return the name of the module that a di.xml belongs to."""
     try:
         return next((item.get("name") for item in ElementTree.parse(di.parent / "module.xml").iter("module")), None)
     except (OSError, ElementTree.ParseError, LookupError, ValueError):

@@ -19,8 +19,8 @@ from functools import cache, partial
 from trivet.node.specs.web import HEADER_BUFFER_KIB
 from trivet.release.project.application import Application
 from trivet.release.runtime import private
-from trivet.release.runtime.directives import block, literal, quoted
-from trivet.release.runtime.locations import Area, LocationSettings, Rule, build_areas, find_area
+from trivet.release.runtime.directives import block, literal, quoted, regex_location
+from trivet.release.runtime.locations import Area, LocationSettings, build_areas, find_area
 from trivet.release.runtime.paths import ReleasePaths
 
 HIDDEN = r"/\.(?!well-known(?:/|\z))"
@@ -80,7 +80,7 @@ class _Server:
         return [
             *(self._fastcgi() if self._php else self._http()),
             "",
-            *block(f"location ~ {quoted(HIDDEN)}", ["return 404;"]),
+            *regex_location(HIDDEN, ["return 404;"]),
             *(self._protection.lines(self._areas, self._home) if self._protection else []),
             *settings,
             # Paths that match no location.
@@ -125,38 +125,33 @@ class _Server:
         ]
 
     def _area(self, area: Area) -> list[str]:
-        file = "/.*" if area.itself is False else "(?:/.*)?"
-        head = f"location ~ {quoted(f'(?s)^{re.escape(area.prefix)}(?<trivet_file>{file})' + chr(92) + 'z')}"
+        file = "(?:/.*)?" if area.itself else "/.*"
+        pattern = rf"(?s)^{re.escape(area.prefix)}(?<trivet_file>{file})\z"
+        # A location without a root has no static files.
+        body = self._fallback if area.folder is None else self._handlers
+        rules = [line for rule in area.rules for line in regex_location(rule.pattern.text, body(area, rule.answers))]
         if area.folder is None:
-            # A location without a root has no static files.
-            bodies = [block(self._rule_head(rule), self._fallback(area, rule.answers)) for rule in area.rules]
-            return block(head, [*_flatten(bodies), *block('location ~ "^"', self._fallback(area, area.answers))])
-        rules = [block(self._rule_head(rule), self._handlers(area, rule.answers)) for rule in area.rules]
+            return regex_location(pattern, [*rules, *regex_location("^", body(area, area.answers))])
         lines = [
             f"root {literal(area.folder)};",
             # Do not follow the application's symlinks to files of other owners.
             f"disable_symlinks if_not_owner from={literal(area.folder)};",
-            *_flatten(rules),
-            *self._handlers(area, area.answers),
+            *rules,
+            *body(area, area.answers),
         ]
-        return block(head, lines)
-
-    @staticmethod
-    def _rule_head(rule: Rule) -> str:
-        return f"location ~ {quoted(rule.pattern.text)}"
+        return regex_location(pattern, lines)
 
     def _handlers(self, area: Area, settings: LocationSettings) -> list[str]:
         """Return the nested locations for scripts, directories and files, in that order."""
-        limit = [f"client_max_body_size {settings.largest_request};"] if settings.largest_request else []
-        lines = [*limit]
+        lines = _size_limit(settings)
         if settings.scripts and self._php:
             name = (
                 rf"(?s)^(?<trivet_script>{re.escape(area.prefix)}(?<trivet_file>/.*?[^/]\.php))(?<trivet_info>/.*)?\z"
             )
-            lines += block(f"location ~ {quoted(name)}", self._script(area, settings))
+            lines += regex_location(name, self._script(area, settings))
         if settings.index:
-            lines += block(f"location ~ {quoted('/' + chr(92) + 'z')}", self._directory(area, settings))
-        return [*lines, *block('location ~ "^"', self._file(area, settings))]
+            lines += regex_location(r"/\z", self._directory(area, settings))
+        return [*lines, *regex_location("^", self._file(area, settings))]
 
     def _script(self, area: Area, settings: LocationSettings) -> list[str]:
         return [
@@ -231,7 +226,7 @@ class _Server:
         return [
             *([private.GET_GUARD] if self._protection and name.endswith(private.GET) else []),
             *_set_script_variables(root, name, file, info),
-            *([f"client_max_body_size {settings.largest_request};"] if settings.largest_request else []),
+            *_size_limit(settings),
             *_buffering("fastcgi", settings),
             f"fastcgi_pass unix:{self._socket};",
         ]
@@ -251,6 +246,10 @@ def _set_script_variables(root: str, name: str, file: str, info: str) -> list[st
     ]
 
 
+def _size_limit(settings: LocationSettings) -> list[str]:
+    return [f"client_max_body_size {settings.largest_request};"] if settings.largest_request else []
+
+
 def _buffering(kind: str, settings: LocationSettings) -> list[str]:
     if settings.buffered is None:
         return []
@@ -260,7 +259,3 @@ def _buffering(kind: str, settings: LocationSettings) -> list[str]:
 def _escape(name: str) -> str:
     """Escape an index file name, without adding quotes."""
     return literal(name)[1:-1]
-
-
-def _flatten(blocks: list[list[str]]) -> list[str]:
-    return [line for lines in blocks for line in lines]

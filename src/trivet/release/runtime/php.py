@@ -9,6 +9,7 @@ from collections.abc import Mapping
 
 from trivet.errors import InputError
 from trivet.release.project.application import Application
+from trivet.release.project.literals import CONTROL, INI_NAME, double_quoted
 from trivet.release.runtime.paths import HOME, ReleasePaths
 
 LOGS = "/var/log/trivet-app"
@@ -89,11 +90,8 @@ def render_ini(application: Application, php_ini: str | None, extra: Mapping[str
 
 
 def _format_value(name: str, value: str) -> str:
-    if not re.fullmatch(r"[A-Za-z_][\w.-]*", name):
+    if not INI_NAME.fullmatch(name):
         raise InputError(f"`{name}` is not a valid PHP setting name")
-    if re.search(r"[\x00-\x1f\x7f]", value) or "${" in value:
+    if CONTROL.search(value) or "${" in value:
         raise InputError(f"the PHP setting {name} must not contain a control character or `${{`")
-    if _PLAIN.fullmatch(value):
-        return value
-    escaped = value.replace("\\", "\\\\").replace('"', '\\"')
-    return f'"{escaped}"'
+    return value if _PLAIN.fullmatch(value) else double_quoted(value)

@@ -11,14 +11,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from itertools import chain
 from urllib.parse import quote
 
 from trivet.release.project.check import Project
 from trivet.release.project.patterns import convert_pattern, substitute_groups
-from trivet.release.project.routes import PathRedirect, Route, normalize_url, resolve_routes
+from trivet.release.project.routes import URL, PathRedirect, Route, normalize_url, resolve_routes
 from trivet.release.runtime.directives import block, literal, quoted
-
-_URL = re.compile(r"(?P<scheme>https?)://(?P<host>[^/]+)(?P<path>/.*)?")
 
 
 @dataclass(frozen=True)
@@ -44,17 +43,13 @@ def environment_routes(project: Project, domains: Sequence[str], environment: st
 
 def host_names(routes: Iterable[Route]) -> tuple[str, ...]:
     """Return the hosts that HAProxy must serve and a certificate must cover, wildcards last."""
-    hosts = {_part(route.url, "host") for route in routes}
+    hosts = {host for _, host, _ in (split_url(route.url) for route in routes)}
     return tuple(sorted(hosts, key=lambda host: (host.startswith("*"), host)))
 
 
 def upstreams(routes: Iterable[Route]) -> tuple[Upstream, ...]:
     """Return the upstreams in matching order; the first match applies."""
-    unique = {
-        Upstream(_part(route.url, "host"), _part(route.url, "path"), route.upstream)
-        for route in routes
-        if route.type == "upstream"
-    }
+    unique = {Upstream(*split_url(route.url)[1:], route.upstream) for route in routes if route.type == "upstream"}
     return tuple(sorted(unique, key=lambda item: _order(item.host, item.path)))
 
 
@@ -70,8 +65,8 @@ def render_redirects(routes: Sequence[Route], domains: Sequence[str]) -> str:
     Raises:
         InputError: A target cannot be expressed in nginx syntax.
     """
-    ordered = sorted(routes, key=lambda route: _order(_part(route.url, "host"), _part(route.url, "path")))
-    while ordered and not _has_redirects(ordered[-1]):
+    ordered = sorted(routes, key=lambda route: _order(*split_url(route.url)[1:]))
+    while ordered and ordered[-1].type != "redirect" and not ordered[-1].redirects:
         ordered.pop()
     if not ordered:
         return ""
@@ -79,24 +74,20 @@ def render_redirects(routes: Sequence[Route], domains: Sequence[str]) -> str:
     lines = ['set $trivet_url "$http_x_forwarded_proto://$host$request_uri";']
     for route in ordered:
         lines += renderer.render_route(route)
-    return "\n".join([*lines, *renderer.locations, ""])
-
-
-def _has_redirects(route: Route) -> bool:
-    return route.type == "redirect" or bool(route.redirects)
+    return "\n".join(chain(lines, *renderer.locations.values(), [""]))
 
 
 class _Redirects:
     def __init__(self, domains: Sequence[str]) -> None:
         self._default = domains[0] if domains else "{default}"
-        self._names: dict[tuple[int, str], str] = {}
-        self.locations: list[str] = []
+        self.locations: dict[str, list[str]] = {}
 
     def render_route(self, route: Route) -> list[str]:
-        start = _origin_pattern(route.url)
-        prefix = _part(route.url, "path").rstrip("/")
+        scheme, host, path = split_url(route.url)
+        start = f"{scheme}://" + re.escape(host).replace(r"\*", "[^/]+")
+        prefix = re.escape(path.rstrip("/"))
         if route.type == "redirect":
-            condition = rf"(?s)^{start}{re.escape(prefix)}(?<trivet_rest>(?:[/?].*)?)\z"
+            condition = rf"(?s)^{start}{prefix}(?<trivet_rest>(?:[/?].*)?)\z"
             return self._line(
                 "$trivet_url", condition, f"{_without_trailing_slash(self._target(route.to))}$trivet_rest", 301, ""
             )
@@ -106,7 +97,7 @@ class _Redirects:
         by_regexp = [item for item in route.redirects if item.regexp]
         lines = [line for item in (*exact, *by_regexp) for line in self._render_path(start, item)]
         # Stop less specific routes from matching. `break` would also skip the server's later `set` directives.
-        route_pattern = rf"^{start}{re.escape(prefix)}(?:[/?]|\z)"
+        route_pattern = rf"^{start}{prefix}(?:[/?]|\z)"
         return [*lines, f'if ($trivet_url ~ {quoted(route_pattern)}) {{ set $trivet_url ""; }}']
 
     def _render_path(self, start: str, item: PathRedirect) -> list[str]:
@@ -135,17 +126,12 @@ class _Redirects:
         return _percent_encode(normalize_url(to.replace("{default}", self._default)))
 
     def _line(self, variable: str, condition: str, to: str, code: int, expires: str) -> list[str]:
-        name = self._location(code, "off" if expires in ("", "-1") else expires)
+        expires = "off" if expires in ("", "-1") else expires
+        # An internal location sends the redirect, because `expires` can only vary by location.
+        name = f"/trivet-redirect-{code}-{expires}"
+        lines = ["internal;", "absolute_redirect off;", f"expires {expires};", f"return {code} $trivet_to;"]
+        self.locations[name] = block(f"location = {name}", lines)
         return [f"if ({variable} ~ {quoted(condition)}) {{ set $trivet_to {quoted(to)}; rewrite ^ {name} last; }}"]
-
-    def _location(self, code: int, expires: str) -> str:
-        """Return the internal location that sends a redirect; ``expires`` can only vary by location."""
-        key = (code, expires)
-        if key not in self._names:
-            self._names[key] = f"/trivet-redirect-{code}-{expires}"
-            lines = ["internal;", "absolute_redirect off;", f"expires {expires};", f"return {code} $trivet_to;"]
-            self.locations += block(f"location = {self._names[key]}", lines)
-        return self._names[key]
 
 
 def _require_literal(to: str) -> str:
@@ -161,20 +147,10 @@ def _percent_encode(text: str) -> str:
     return "".join(character if character.isascii() else quote(character) for character in text)
 
 
-def _origin_pattern(url: str) -> str:
-    """Return the pattern for a route's scheme and host."""
-    host = re.escape(_part(url, "host"))
-    return f"{_part(url, 'scheme')}://{host.replace(chr(92) + '*', '[^/]+')}"
-
-
 def split_url(url: str) -> tuple[str, str, str]:
     """Return the scheme, host and path of a route URL."""
-    return _part(url, "scheme"), _part(url, "host"), _part(url, "path")
-
-
-def _part(url: str, name: str) -> str:
-    match = _URL.fullmatch(url)
-    return (match[name] if match is not None else "") or "/"
+    match = URL.fullmatch(url)
+    return (match["scheme"], match["host"], match["path"] or "/") if match else ("/", "/", "/")
 
 
 def _order(host: str, path: str) -> tuple[bool, int, int, str]:

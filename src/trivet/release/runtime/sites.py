@@ -21,7 +21,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from trivet.node.specs.web import HEADER_BUFFER_KIB
 from trivet.release.project.routes import Cache, Route
-from trivet.release.runtime.directives import block, literal, quoted
+from trivet.release.runtime.directives import block, quoted, regex_location
 from trivet.release.runtime.routes import split_url
 
 UPSTREAM_PREFIX = "trivet_"
@@ -89,7 +89,7 @@ def _render_site(by_path: Mapping[str, Route], applications: Sequence[str], rele
             lines += _cache_directives(route.cache, number, release)
         prefix = rf"^{re.escape(path.rstrip('/'))}(?:/|\z)"
         name = route.upstream if route.upstream in applications else applications[0]
-        locations += block(f"location ~ {quoted(prefix)}", [*lines, f"proxy_pass http://{UPSTREAM_PREFIX}{name};"])
+        locations += regex_location(prefix, [*lines, f"proxy_pass http://{UPSTREAM_PREFIX}{name};"])
     if "/" not in by_path:
         locations += block("location /", [f"proxy_pass http://{UPSTREAM_PREFIX}{applications[0]};"])
     return "\n".join([*PROXY_DIRECTIVES, *head, *locations, ""])
@@ -122,14 +122,13 @@ def _header_pattern(expression: str) -> str:
 
 
 def _cache_directives(cache: Cache, number: int, release: str) -> list[str]:
-    names: Sequence[str] = [name.lower().replace("-", "_") for name in cache.headers]
     key = "|".join(
         [
             release,
             "$http_x_forwarded_proto://$http_host$request_uri",
             # An SSI fragment has its own `$uri` but the page's `$request_uri`.
             "$uri",
-            *(f"$http_{name}" for name in names),
+            *(f"$http_{name.lower().replace('-', '_')}" for name in cache.headers),
             f"$trivet_cookies_{number}",
         ]
     )
@@ -138,5 +137,5 @@ def _cache_directives(cache: Cache, number: int, release: str) -> list[str]:
         f"proxy_cache_key {quoted(key)};",
         *([f"proxy_cache_valid {cache.default_ttl_seconds}s;"] if cache.default_ttl_seconds else []),
         "proxy_cache_revalidate on;",
-        f"add_header {literal('X-Cache')} $trivet_kept always;",
+        'add_header "X-Cache" $trivet_kept always;',
     ]

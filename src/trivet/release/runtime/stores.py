@@ -5,8 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from trivet.release.project.routes import Route
-from trivet.release.project.shop.stores import resolve_store_hosts
+from trivet.release.project.routes import Route, resolve_store_hosts
 from trivet.release.runtime.directives import literal
 
 

@@ -18,13 +18,11 @@ from trivet.errors import InputError
 from trivet.release.project.application import MAX_VARIABLE_BYTES, Application
 from trivet.release.project.check import Project
 from trivet.release.project.routes import Route
-from trivet.release.project.variables import for_code, for_processes
+from trivet.release.project.variables import PLATFORM_PREFIXES, for_code, for_processes
 from trivet.release.runtime.access import ServiceAccess
 from trivet.release.runtime.paths import HOME, find_mount
 from trivet.release.runtime.routes import environment_routes
 from trivet.user_input import PROCESS_VARIABLE_NAME
-
-PREFIXES = ("MAGENTO_CLOUD_", "PLATFORM_")
 
 
 def process_variables(
@@ -77,7 +75,7 @@ def process_variables(
     merged = {
         **application.environment,
         **for_processes(custom),
-        **{f"{prefix}{name}": value for prefix in PREFIXES for name, value in platform.items()},
+        **{f"{prefix}{name}": value for prefix in PLATFORM_PREFIXES for name, value in platform.items()},
     }
     for name, value in merged.items():
         _check_variable(name, value)

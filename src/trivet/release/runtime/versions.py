@@ -21,7 +21,6 @@ PERSISTENT_SUFFIX = "-persistent"
 
 
 def check_versions(services: Iterable[Service], settings: SettingValues, environment_name: str) -> None:
-    """Raise the first error from :func:`version_errors`."""
     for error in version_errors(services, settings, environment_name):
         raise error
 
@@ -43,7 +42,6 @@ def version_errors(services: Iterable[Service], settings: SettingValues, environ
 
 
 def _first_release_with(service: Service) -> Release | None:
-    """Return the first Debian release that has the required version of a service."""
     return release_where(lambda release: _major(_default_version(service, release)) >= _major(service.version))
 
 
@@ -73,7 +71,6 @@ def _installed_version(service: Service, current: Release, settings: SettingValu
 
 
 def _default_version(service: Service, release: Release) -> str:
-    """Return the default version of a service in a Debian release."""
     kind = service.type.removesuffix(PERSISTENT_SUFFIX)
     return {
         "mysql": release.mariadb,

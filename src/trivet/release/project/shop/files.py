@@ -89,6 +89,5 @@ def as_dict(value: object) -> dict[str, Any]:
 
 
 def child_objects(value: object) -> list[dict[str, Any]]:
-    """Return the elements of a JSON array or object that are themselves objects."""
     items = value.values() if isinstance(value, dict) else value if isinstance(value, list) else ()
     return [item for item in items if isinstance(item, dict)]

@@ -9,11 +9,15 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable, Sequence
 
+from trivet.model.package_sources import PHP_VERSIONS
 from trivet.release.project.shop.packages import Packages
+from trivet.release.project.shop.versions import is_too_old
+from trivet.release.project.target import Target
 
 NAME = "magento"
 """Name of the application. Its database is named after it."""
 APPLICATION_FILE, SERVICES_FILE, ROUTES_FILE = ".magento.app.yaml", ".magento/services.yaml", ".magento/routes.yaml"
+OBSOLETE_PHP = "7.4"
 
 APPLICATION = r"""# How Trivet builds and runs this shop. Reference: docs/reference/project-files.md
 name: @NAME@
@@ -123,9 +127,11 @@ applications:
 """
 
 
-def recipe_files(packages: Packages, php: str, store_hosts: Iterable[str]) -> dict[str, str]:
-    """Return the recipe's files by path."""
-    application = APPLICATION.replace("@NAME@", NAME).replace("@PHP@", php)
+def plain_recipe(packages: Packages, target: Target, store_hosts: Iterable[str]) -> dict[str, str]:
+    """Return the recipe's files by path; empty if the repository is not a Magento project."""
+    if not packages.product:
+        return {}
+    application = APPLICATION.replace("@NAME@", NAME).replace("@PHP@", _choose_php(packages, target))
     hosts = dict.fromkeys(("{default}", "{all}", *store_hosts))
     routes = [ROUTE.format(url=json.dumps(f"http://{host}/"), name=NAME) for host in hosts]
     routes[0] += "  primary: true\n"
@@ -134,6 +140,21 @@ def recipe_files(packages: Packages, php: str, store_hosts: Iterable[str]) -> di
         SERVICES_FILE: SERVICES,
         ROUTES_FILE: ROUTES_HEADER + "".join(routes),
     }
+
+
+def _choose_php(packages: Packages, target: Target) -> str:
+    """Keep the active release's PHP version if it is compatible; otherwise choose the newest available.
+
+    If none is compatible, return a version that the shop needs, so that the error can name it.
+    """
+    if is_too_old(packages.product, packages.version):
+        return OBSOLETE_PHP
+    available = usable_php(packages, target.php_versions)
+    if not available:
+        return (usable_php(packages, PHP_VERSIONS) or packages.supported.php or PHP_VERSIONS)[-1]
+    compatible = [php for php in available if php in packages.supported.php] or available
+    active = target.active_php() if len(compatible) > 1 else None
+    return active if active in compatible else compatible[-1]
 
 
 def usable_php(packages: Packages, versions: Sequence[str]) -> list[str]:

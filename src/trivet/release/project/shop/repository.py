@@ -9,7 +9,7 @@ from dataclasses import replace
 from trivet.node.specs import debian, magento, php
 from trivet.release.project import nodejs
 from trivet.release.project.application import Application
-from trivet.release.project.findings import Report, did_you_mean
+from trivet.release.project.findings import Report, unknown
 from trivet.release.project.shop.files import Files, as_dict
 from trivet.release.project.shop.packages import LOCK, MANIFEST, Packages
 from trivet.release.project.trivet_yaml import FILE as OWN_FILE
@@ -66,7 +66,7 @@ def _check_extensions(application: Application, packages: Packages, report: Repo
     file, key = application.file, "runtime.extensions"
     for name in application.extensions:
         if _availability(name, application) is UNAVAILABLE:
-            report.error(file, 0, key, f"unknown extension `{name}`{did_you_mean(name, php.PACKAGE_OF)}")
+            report.error(file, 0, key, unknown("extension", name, php.PACKAGE_OF))
         elif reason := php.UNSUPPORTED.get(php.normalize_extension(name)):
             report.warning(file, 0, key, f"`{name}` is not available ({reason}); the application runs without it")
     key = "runtime.disabled_extensions"

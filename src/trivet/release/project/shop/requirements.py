@@ -60,5 +60,4 @@ class Requirements:
         return lines
 
     def to_dict(self) -> dict[str, Any]:
-        """Return a JSON-serializable dict."""
         return {**asdict(self), "mariadb": list(self.mariadb), "credentials": list(self.credentials)}
