@@ -3,13 +3,13 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 from typing import IO
 
 from trivet.changes.load import names, rows, translate
-from trivet.changes.load.markers import Markers, source_database
 from trivet.changes.load.reader import BLOCK_BYTES, Kind, Part, Reader
 from trivet.changes.load.tokens import Statement
 from trivet.errors import InputError
@@ -26,6 +26,23 @@ _CREATE_OPTIONS = (
     *("OR", "REPLACE", "ONLINE", "IGNORE", "TEMPORARY", "AGGREGATE"),
     *("ALGORITHM", "=", "UNDEFINED", "MERGE", "TEMPTABLE"),
 )
+_FORMATS = tuple(
+    (re.compile(start), re.compile(end))
+    for start, end in (
+        # mysqldump and mariadb-dump. phpMyAdmin, Sequel Ace, TablePlus and HeidiSQL write the same SET statements.
+        (
+            rb"-- (?:MySQL|MariaDB) dump |/\*!40101 SET @OLD_CHARACTER_SET_CLIENT",
+            rb"-- Dump completed|/\*!40101 SET \w+ ?= ?(?:IFNULL\()?@OLD_",
+        ),
+        (rb"-- Adminer \S+ (?:MySQL|MariaDB)", rb"-- \d{4}-\d\d-\d\d \d\d:\d\d:\d\d"),
+        (rb"/\*\s*Navicat Premium", rb"SET FOREIGN_KEY_CHECKS = 1"),
+    )
+)
+"""The header and footer that each dump program writes. A missing footer shows that a dump is truncated."""
+_SOURCE = re.compile(
+    rb"(?m)^(?:-- Host: .* Database|-- Database|# Database| Source Schema +| ?Source Database +): `?([^`\s]+)`?\s*$"
+)
+MAX_COMMENT_BYTES = 2000
 
 
 @dataclass(frozen=True)
@@ -99,7 +116,8 @@ class Dump:
         self._target = target
         self._partial = partial
         self._one_transaction = one_transaction
-        self._markers = Markers()
+        self._has_header = False
+        self._missing_footer: re.Pattern[bytes] | None = None
         self._remaining = set(target.tables)
         self._sources: set[str] = set()
         self._aliases = {target.name}
@@ -122,11 +140,11 @@ class Dump:
             if len(block) >= BLOCK_BYTES:
                 yield bytes(block)
                 block.clear()
-        if self._markers.is_open and not self._partial:
+        if self._missing_footer and not self._partial:
             raise self._truncated(f"it ends at line {self._line} without the dump's footer")
         if not self.summary.statements and not self.summary.databases:
             raise InputError(f"{self._name} is empty", "dump the database again")
-        self.summary.is_verifiable = self._markers.is_recognized and not self._partial
+        self.summary.is_verifiable = self._has_header and not self._partial
         yield bytes(block) + b"\nDELIMITER ;\n"
 
     def _truncated(self, evidence: str) -> InputError:
@@ -137,9 +155,9 @@ class Dump:
         if part.kind is Kind.DELIMITER:
             return part.text
         if part.kind is Kind.COMMENT:
-            self._markers.see(part.text)
-            if not self.summary.rows and (source := source_database(part.text)):
-                self._aliases.add(source)
+            self._track_footer(part.text)
+            if not self.summary.rows and (source := _SOURCE.search(part.text[:MAX_COMMENT_BYTES])):
+                self._aliases.add(source[1].decode(errors="replace"))
             return b""
         if part.kind is Kind.MESSAGE:
             self._check_message(part.text.decode(errors="replace")[:200])
@@ -148,6 +166,13 @@ class Dump:
             return self._last_statement(part)
         text = self._rewrite_insert(part.text) or self._rewrite_statement(part.text)
         return text and text + part.delimiter
+
+    def _track_footer(self, text: bytes) -> None:
+        if self._missing_footer is None:
+            self._missing_footer = next((footer for header, footer in _FORMATS if header.match(text)), None)
+            self._has_header |= self._missing_footer is not None
+        elif self._missing_footer.match(text):
+            self._missing_footer = None
 
     def _check_message(self, message: str) -> None:
         # With any other error, mysqldump has stopped, or has skipped something because of --force.
@@ -161,7 +186,7 @@ class Dump:
 
     def _last_statement(self, part: Part) -> bytes:
         """A script may omit its last delimiter, but a dump does not."""
-        is_script = not self.summary.defines_tables and not self._markers.is_recognized
+        is_script = not self.summary.defines_tables and not self._has_header
         if part.kind is Kind.STATEMENT and is_script and (part.text.endswith(b"\n") or not self.summary.statements):
             text = self._rewrite_statement(part.text)
             if not self.summary.defines_tables:
@@ -206,7 +231,7 @@ class Dump:
             return b""
         keyword = statement[0].word
         if keyword == "SET":
-            self._markers.see(text)
+            self._track_footer(text)
             if not self._handle_set(statement):
                 return b""
         elif not self._is_selected:

@@ -16,9 +16,9 @@ from trivet.changes.sync.exchange import (
     drop,
     exchange,
     recreate_database,
+    split_keys,
     swap_database_names,
 )
-from trivet.changes.sync.foreign_keys import split_keys
 from trivet.changes.sync.server import Machine, Server
 from trivet.changes.sync.target import Swap, TargetDatabase
 from trivet.errors import InputError

@@ -23,18 +23,13 @@ def head_length(text: bytes) -> int:
     return match.end() if match else 0
 
 
-def outside_strings(values: bytes, backslash_escapes: bool) -> bytes:
-    """Return the rows without their single-quoted strings."""
-    if backslash_escapes:
-        values = values.replace(b"\\\\", b"").replace(b"\\'", b"")
-    return b"".join(values.split(b"'")[::2])
-
-
 def count_rows(values: bytes, backslash_escapes: bool) -> int | None:
     """Return the number of rows after ``VALUES``, or None if there is a subquery, comment or clause."""
-    rest = outside_strings(values, backslash_escapes)
-    if any(mark in rest for mark in (b'"', b"`", b"#", b"--", b"/*")):
+    if backslash_escapes:
+        values = values.replace(b"\\\\", b"").replace(b"\\'", b"")
+    outside_strings = b"".join(values.split(b"'")[::2])
+    if any(mark in outside_strings for mark in (b'"', b"`", b"#", b"--", b"/*")):
         return None
-    if any(word in rest.upper() for word in (b"DUPLICATE", b"SELECT", b"RETURNING")):
+    if any(word in outside_strings.upper() for word in (b"DUPLICATE", b"SELECT", b"RETURNING")):
         return None
-    return countOf(accumulate(array("b", rest.translate(_DEPTH_CHANGES, _NOT_PARENTHESES))), 0)
+    return countOf(accumulate(array("b", outside_strings.translate(_DEPTH_CHANGES, _NOT_PARENTHESES))), 0)

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from trivet.changes.load import previous, scratch, verify
+from trivet.changes.load import previous, scratch
 from trivet.changes.load.dump import Dump, Target
 from trivet.changes.load.plan import Plan
 from trivet.changes.sync.exchange import Contents, drop, swap_database_names
@@ -118,9 +118,9 @@ class TableLoad:
             item["path"] for item in self.connection.inside.relationships.values() if item["scheme"] == "mysql"
         }
         problems = [
-            *verify.missing_objects(target, target.source, plan.summary),
-            *verify.table_problems(target, plan.summary, plan.placeholders),
-            *verify.broken_triggers(plan.summary, {*loaded.tables, *loaded.views}, databases),
+            *scratch.missing_objects(target, target.source, plan.summary),
+            *scratch.table_problems(target, plan.summary, plan.placeholders),
+            *scratch.broken_triggers(plan.summary, {*loaded.tables, *loaded.views}, databases),
         ]
         _require_none(plan, problems)
         return replace(loaded, tables=tuple(table for table in loaded.tables if table not in plan.placeholders))
@@ -133,7 +133,7 @@ class TableLoad:
             # Create them with the application's account, so that it becomes their definer.
             blocks = Dump(io.BytesIO(definitions.encode()), plan.name, Target(target.name)).blocks()
             self.connection.run(f"the triggers and views of {plan.name}", DUMP_SESSION, blocks, UNCHANGED)
-            _require_none(plan, list(verify.missing_objects(target, target.name, plan.summary)))
+            _require_none(plan, list(scratch.missing_objects(target, target.name, plan.summary)))
         except BaseException:
             target.undo_swap()
             raise

@@ -102,7 +102,6 @@ class Statement:
         return index
 
     def replace(self, token: Token, text: str) -> None:
-        """Replace a token in :attr:`text`."""
         self._edits[token.start] = (token.end, text.encode())
 
     def remove(self, first: int, last: int) -> None:

@@ -4,5 +4,3 @@
 The project defines the rules (:mod:`trivet.release.project.cleaning`). The data is sanitized before it reaches the
 target.
 """
-
-from __future__ import annotations

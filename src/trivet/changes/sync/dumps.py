@@ -30,7 +30,6 @@ _DEFINER_CLAUSE = re.compile(
 
 
 def is_production(environment: Environment) -> bool:
-    """Return whether the environment's branch, name or label marks it as production."""
     return any(name.lower() in PRODUCTION for name in (environment.branch, environment.name, environment.label))
 
 

@@ -2,16 +2,17 @@
 """Build the SQL that swaps the tables of two databases in one ``RENAME TABLE``.
 
 Accounts, grants and routines are tied to the database name and stay. A table with a trigger cannot move to another
-database (MariaDB error 1435), nor can a view, so triggers and views are dropped and created again.
+database (MariaDB error 1435), nor can a view, so triggers and views are dropped and created again. A foreign key
+follows the table that it refers to, so one between a table that moves and one that stays is dropped and added again.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections import defaultdict
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
-from trivet.changes.sync.foreign_keys import MovedKey
-from trivet.changes.sync.server import END
+from trivet.changes.sync.server import END, Server
 from trivet.node.common.sql import identifier, literal
 from trivet.node.services.database.tables import MOVABLE_TABLES
 
@@ -25,8 +26,6 @@ SESSION = f"SET SESSION lock_wait_timeout = {LOCK_SECONDS}, foreign_key_checks =
 
 @dataclass(frozen=True, slots=True)
 class Contents:
-    """The names of a database's tables, views and triggers."""
-
     tables: tuple[str, ...] = ()
     views: tuple[str, ...] = ()
     triggers: tuple[str, ...] = ()
@@ -39,6 +38,24 @@ class Contents:
             kind, name = row.split("\t", 1)
             names[kind].append(name)
         return cls(tuple(names["table"]), tuple(names["view"]), tuple(names["trigger"]))
+
+
+@dataclass(frozen=True, slots=True)
+class MovedKey:
+    """A foreign key, and the database of its table before and after a move. ``definition`` follows ``FOREIGN KEY``."""
+
+    table: str
+    name: str
+    definition: str
+    before: str
+    after: str
+
+    def drop(self) -> str:
+        return f"ALTER TABLE {qualified(self.before, self.table)} DROP FOREIGN KEY IF EXISTS {identifier(self.name)};"
+
+    def add(self, database: str) -> str:
+        constraint = f"CONSTRAINT {identifier(self.name)} FOREIGN KEY IF NOT EXISTS"
+        return f"ALTER TABLE {qualified(database, self.table)} ADD {constraint} {self.definition};"
 
 
 def contents_query(database: str) -> str:
@@ -62,6 +79,10 @@ def recreate_database(name: str) -> str:
     return f"{drop(name)}; CREATE DATABASE {identifier(name)} CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci"
 
 
+def qualified(database: str, name: str) -> str:
+    return f"{identifier(database)}.{identifier(name)}"
+
+
 def drop(name: str) -> str:
     return f"DROP DATABASE IF EXISTS {identifier(name)}"
 
@@ -77,18 +98,43 @@ def exchange(
         new: the tables to move in from the database ``source``.
         keys: foreign keys that would otherwise end up referring to another database.
     """
-    moves = [
-        f"{identifier(live)}.{identifier(name)} TO {identifier(outgoing)}.{identifier(name)}" for name in old.tables
-    ]
-    moves += [f"{identifier(source)}.{identifier(name)} TO {identifier(live)}.{identifier(name)}" for name in new]
+    moves = [f"{qualified(live, name)} TO {qualified(outgoing, name)}" for name in old.tables]
+    moves += [f"{qualified(source, name)} TO {qualified(live, name)}" for name in new]
     lines = [
         SESSION,
-        *(item.key.drop(item.before) for item in keys),
-        *(f"DROP TRIGGER {identifier(live)}.{identifier(name)};" for name in old.triggers),
-        *(f"DROP VIEW {identifier(live)}.{identifier(name)};" for name in old.views if name in new),
+        *(key.drop() for key in keys),
+        *(f"DROP TRIGGER {qualified(live, name)};" for name in old.triggers),
+        *(f"DROP VIEW {qualified(live, name)};" for name in old.views if name in new),
         *([f"RENAME TABLE {', '.join(moves)};"] if moves else []),
-        *(item.key.add(item.after) for item in keys),
-        *(f"DROP VIEW {identifier(live)}.{identifier(name)};" for name in old.views if name not in new),
+        *(key.add(key.after) for key in keys),
+        *(f"DROP VIEW {qualified(live, name)};" for name in old.views if name not in new),
         END,
     ]
     return "\n".join(lines) + "\n"
+
+
+def split_keys(server: Server, database: str, moving: Collection[str], destination: str) -> list[MovedKey]:
+    """Return the foreign keys that link a moving table to one that stays."""
+    schema, moves = literal(database), set(moving)
+    columns: dict[tuple[str, str], list[list[str]]] = defaultdict(list)
+    for table, name, *pair in server.rows(
+        "TABLE_NAME, CONSTRAINT_NAME, COLUMN_NAME, REFERENCED_COLUMN_NAME",
+        f"information_schema.KEY_COLUMN_USAGE WHERE TABLE_SCHEMA = {schema} AND REFERENCED_TABLE_SCHEMA = {schema}"
+        " ORDER BY ORDINAL_POSITION",
+    ):
+        columns[table, name].append(pair)
+    keys = []
+    for table, name, parent, on_update, on_delete in server.rows(
+        "TABLE_NAME, CONSTRAINT_NAME, REFERENCED_TABLE_NAME, UPDATE_RULE, DELETE_RULE",
+        f"information_schema.REFERENTIAL_CONSTRAINTS WHERE CONSTRAINT_SCHEMA = {schema}",
+    ):
+        if (table, name) in columns and (table in moves) != (parent in moves):
+            key_columns, referenced = (
+                ", ".join(map(identifier, side)) for side in zip(*columns[table, name], strict=True)
+            )
+            # RESTRICT is the default. Written out, ALTER TABLE stores it as NO ACTION.
+            actions = {"UPDATE": on_update, "DELETE": on_delete}
+            rules = " ".join(f"ON {event} {action}" for event, action in actions.items() if action != "RESTRICT")
+            definition = f"({key_columns}) REFERENCES {identifier(parent)} ({referenced}) {rules}"
+            keys.append(MovedKey(table, name, definition, database, destination if table in moves else database))
+    return keys

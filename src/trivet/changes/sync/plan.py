@@ -3,15 +3,14 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from trivet.changes.backup.backups import get_backup, require_backups
 from trivet.changes.sync.dumps import is_production
 from trivet.changes.sync.prefix import with_prefixes
 from trivet.changes.sync.schema import SCHEMA_QUERY, parse_schema
-from trivet.changes.sync.statements import columns_without_rule
-from trivet.changes.sync.statements import sanitize_steps as steps
+from trivet.changes.sync.statements import columns_without_rule, sanitize_steps
 from trivet.errors import InputError
 from trivet.machines.app_access.application import ApplicationClient, connect_to_application
 from trivet.machines.remote import Nodes
@@ -61,7 +60,6 @@ class SyncPlan:
         return f"sync {' and '.join(what)} from {self.source.environment.name}{backup}{cleaned}"
 
     def to_dict(self) -> dict[str, Any]:
-        """Return the plan as JSON data."""
         return {
             "source": self.source.environment.name,
             "target": self.target.environment.name,
@@ -112,21 +110,17 @@ def plan_sync(
         client.client(relationship, terminal=False)
         for mount in mounts:
             client.mount_path(mount)
+    plan = SyncPlan(source_client, target_client, relationship, rules, cleaned, database, mounts)
     if not database:
-        return SyncPlan(source_client, target_client, relationship, rules, cleaned, False, mounts)
+        return plan
     schema = parse_schema(source_client.query(relationship, SCHEMA_QUERY))
     rules = with_prefixes(rules, schema)
-    sanitize_steps = steps(rules, schema) if cleaned else ()
-    return SyncPlan(
-        source=source_client,
-        target=target_client,
-        relationship=relationship,
+    steps = sanitize_steps(rules, schema) if cleaned else ()
+    return replace(
+        plan,
         rules=rules,
-        cleaned=cleaned,
-        database=True,
-        mounts=mounts,
         size_bytes=int(source_client.query(relationship, SIZE_QUERY)),
-        steps=tuple((step.table, step.what) for step in sanitize_steps),
+        steps=tuple((step.table, step.what) for step in steps),
         unruled=columns_without_rule(rules, schema) if cleaned else (),
         backup=_backup(source, backup) if backup else None,
     )

@@ -26,7 +26,7 @@ def discard_rows_sql(table: str, rule: str) -> str:
 
     With ``all`` the source's rows stay, since the shop would otherwise have no administrators, for example.
     """
-    return "DO 0" if rule == ALL else f"{NO_CHECKS}; DELETE FROM {identifier(table)} WHERE {condition(rule)}"
+    return "DO 0" if rule == ALL else f"{NO_CHECKS}; DELETE FROM {identifier(table)} WHERE {rule}"
 
 
 def merge_rows_sql(table: str, rule: str, data: Schema, target_schema: Schema, source: str) -> str:

@@ -12,13 +12,12 @@ from typing import IO, Any
 
 from trivet.changes.backup.backups import reachable_node
 from trivet.changes.backup.verify import stream_backup
-from trivet.changes.run.lease import HeldLease
 from trivet.changes.run.tracked_run import TrackedRun, track_run
 from trivet.changes.sync.dumps import DefinerFilter, without_definers
 from trivet.changes.sync.email_scan import has_address_in_name
 from trivet.changes.sync.plan import SyncPlan
 from trivet.changes.sync.preserved_data import condition, discard_rows_sql, merge_rows_sql, settings_sql
-from trivet.changes.sync.sanitize import STATEMENT_SECONDS, check_addresses, sanitize, schema_of
+from trivet.changes.sync.sanitize import STATEMENT_SECONDS, LogFunction, check_addresses, sanitize, schema_of
 from trivet.changes.sync.schema import broken_views
 from trivet.changes.sync.server import NodeMachine
 from trivet.changes.sync.target import TargetDatabase
@@ -36,14 +35,16 @@ from trivet.node.specs.host import DEBIAN_RELEASE
 from trivet.signals import defer_signals
 
 MIB = 1024 * 1024
-BLOCK_BYTES = 1024 * 1024
 PROGRESS_INTERVAL_SECONDS = 5.0
-DUMP_OPTIONS = (
-    *("--quick", "--no-tablespaces", "--hex-blob", "--skip-lock-tables", "--skip-add-locks"),
+DUMP = (
+    *("mariadb-dump", "--quick", "--no-tablespaces", "--hex-blob", "--skip-lock-tables", "--skip-add-locks"),
     "--max-allowed-packet=1G",
 )
 DATA, PRESERVED = "data", "own"
 """Databases on the scratch server: the source's data, and the target's preserved rows."""
+CREATE_DATABASES = (
+    f"CREATE DATABASE {DATA} CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci; CREATE DATABASE {PRESERVED}"
+)
 MEMORY_MIB = 2048
 UNPACK_SCRIPT = """
 rm -rf "$1"/*
@@ -51,9 +52,6 @@ mbstream --extract --directory "$1"
 mariadb-backup --prepare --target-dir="$1" 2>/tmp/prepare || { tail -n 3 /tmp/prepare >&2; exit 1; }
 """
 """Unpacks and prepares a database backup in a server's data directory."""
-
-LogFunction = Callable[[str], None]
-"""Receives a progress message."""
 
 
 def sync(plan: SyncPlan, log: LogFunction) -> dict[str, Any]:
@@ -71,9 +69,8 @@ def sync(plan: SyncPlan, log: LogFunction) -> dict[str, Any]:
             run.result["files"] = run.result.get("files", 0) + _copy_files(plan, mount, log)
             run.lease.check()
         if plan.database:
-            _DatabaseSync(
-                plan, run, TargetDatabase(NodeMachine(nodes, writer_of(nodes)), _database_name(plan.target, plan)), log
-            ).do()
+            database = TargetDatabase(NodeMachine(nodes, writer_of(nodes)), _database_name(plan.target, plan))
+            _DatabaseSync(plan, run, database, log).do()
         return {**run.result, "seconds": round(time.monotonic() - started, 1)}
 
 
@@ -104,7 +101,6 @@ class _DatabaseSync:
     def __init__(self, plan: SyncPlan, run: TrackedRun, database: TargetDatabase, log: LogFunction) -> None:
         self._plan = plan
         self._run = run
-        self._lease: HeldLease = run.lease
         self._database = database
         self._log = log
 
@@ -121,7 +117,7 @@ class _DatabaseSync:
                 self._upload(server)
                 self._verify(server)
                 extras += self._views(server)
-            self._lease.check()
+            self._run.lease.check()
             self._replace(extras)
         except LeaseHeld:
             # The temporary databases may now belong to another run.
@@ -142,9 +138,7 @@ class _DatabaseSync:
             return self._restore(server, self._plan.backup)
         source, relationship = self._plan.source, self._plan.relationship
         self._log(f"reading {self._plan.size_bytes / MIB:.0f} MiB from {source.environment.name}")
-        server.sql(
-            f"CREATE DATABASE {DATA} CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci; CREATE DATABASE {PRESERVED}"
-        )
+        server.sql(CREATE_DATABASES)
         name = _database_name(source, self._plan)
         ignore_options = self._skip_broken_views(source.query(relationship, broken_views(name)), name)
         with _sql_sink(server, DATA) as stream:
@@ -167,21 +161,17 @@ class _DatabaseSync:
             server.run(["sh", "-ec", UNPACK_SCRIPT, "sh", directory], stdin=stream, timeout=STATEMENT_SECONDS)
         server.start()
         name = _database_name(self._plan.source, self._plan)
-        server.sql(
-            f"CREATE DATABASE {DATA} CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci; CREATE DATABASE {PRESERVED}"
-        )
+        server.sql(CREATE_DATABASES)
         ignore_options = self._skip_broken_views(server.sql(broken_views(name)), name)
-        dump = ["mariadb-dump", *DUMP_OPTIONS, "--skip-triggers", *ignore_options, name]
+        dump = [*DUMP, "--skip-triggers", *ignore_options, name]
         with server.stream(dump) as process, _sql_sink(server, DATA) as stream:
             assert process.stdout is not None
-            while block := process.stdout.read(BLOCK_BYTES):
+            while block := process.stdout.read(MIB):
                 stream.write(block)
-        return _strip_definers(
-            server.run(["mariadb-dump", *DUMP_OPTIONS, "--no-data", "--no-create-info", *ignore_options, name]).encode()
-        )
+        triggers = server.run([*DUMP, "--no-data", "--no-create-info", *ignore_options, name])
+        return _strip_definers(triggers.encode())
 
     def _skip_broken_views(self, views: str, database: str) -> list[str]:
-        """Log the broken views and return the dump options that skip them."""
         for view in views.splitlines():
             self._log(f"skipping the view {view}: it refers to something that does not exist")
         return [f"--ignore-table={database}.{view}" for view in views.splitlines()]
@@ -208,21 +198,18 @@ class _DatabaseSync:
             choice = DumpChoice((table,), options=("--skip-triggers", f"--where={condition(rule)}"))
             with _sql_sink(server, PRESERVED) as stream:
                 target.dump(relationship, stream, lambda _count: None, choice)
-            server.sql(
-                merge_rows_sql(table, rule, data, schema_of(server, PRESERVED), PRESERVED),
-                DATA,
-                timeout=STATEMENT_SECONDS,
-            )
+            merge = merge_rows_sql(table, rule, data, schema_of(server, PRESERVED), PRESERVED)
+            server.sql(merge, DATA, timeout=STATEMENT_SECONDS)
             self._log(f"{table}: preserved {'all' if rule == 'all' else 'some'} rows of {target.environment.name}")
         if rules.settings:
             server.sql(settings_sql(rules.settings, f"https://{target.environment.domain}/", data), DATA)
 
     def _upload(self, server: ScratchDatabase) -> None:
         """Load the tables into a temporary database on the target."""
-        self._lease.check()
+        self._run.lease.check()
         self._log(f"writing the data to {self._plan.target.environment.name}")
         ignore_options = [f"--ignore-table={DATA}.{view}" for view in self._view_names(server)]
-        argv = ["mariadb-dump", *DUMP_OPTIONS, "--skip-triggers", *ignore_options, DATA]
+        argv = [*DUMP, "--skip-triggers", *ignore_options, DATA]
         with server.stream(argv) as process:
             assert process.stdout is not None
             self._database.load(self._read_with_progress(process.stdout))
@@ -238,7 +225,7 @@ class _DatabaseSync:
         names = self._view_names(server)
         if not names:
             return ""
-        dump = server.run(["mariadb-dump", *DUMP_OPTIONS, "--no-data", "--skip-triggers", DATA, *names])
+        dump = server.run([*DUMP, "--no-data", "--skip-triggers", DATA, *names])
         return _strip_definers(dump.encode())
 
     @staticmethod
@@ -265,7 +252,7 @@ class _DatabaseSync:
 
     def _read_with_progress(self, stream: IO[bytes]) -> Iterator[bytes]:
         log, count = self._progress("MiB written"), 0
-        while block := stream.read(BLOCK_BYTES):
+        while block := stream.read(MIB):
             yield block
             count += len(block)
             log(count)

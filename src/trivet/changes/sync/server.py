@@ -73,8 +73,6 @@ class NodeMachine:
 
 
 class Server:
-    """The database server on a machine."""
-
     def __init__(self, machine: Machine) -> None:
         self.machine = machine
 

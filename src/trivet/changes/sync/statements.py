@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 
 from trivet.changes.sync.email_scan import address_prefilter, pattern
@@ -88,26 +88,21 @@ def _problems(rules: Rules, schema: Schema) -> Iterator[ProjectFinding]:
     preset_tables = [name for name, rule in rules.tables.items() if rule.place.optional]
     if preset_tables and not schema.keys() & rules.tables.keys():
         yield ProjectFinding(FILE, 1, "like", "no rule matches a table of this database, so nothing would be sanitized")
-    for name, rule in rules.tables.items():
-        if name not in schema:
-            yield from _missing(rule.place, f"the database has no table `{name}`{did_you_mean(name, schema)}")
-            continue
-        for column, (method, place) in rule.columns.items():
-            known = schema[name].get(column)
-            if known is None:
-                yield from _missing(
-                    place, f"table `{name}` has no column `{column}`{did_you_mean(column, schema[name])}"
-                )
-            elif problem := _method_problem(method, known):
-                yield ProjectFinding(place.file, place.line, place.key, problem)
-    for name, (_condition, place) in rules.kept.items():
-        if name not in schema:
-            yield from _missing(place, f"the database has no table `{name}`{did_you_mean(name, schema)}")
+    places = [(name, rule.place) for name, rule in rules.tables.items()]
+    for name, place in (*places, *((name, place) for name, (_condition, place) in rules.kept.items())):
+        if name not in schema and not place.optional:
+            yield _finding(place, f"the database has no table `{name}`{did_you_mean(name, schema)}")
+    for name in rules.tables.keys() & schema.keys():
+        for column, (method, place) in rules.tables[name].columns.items():
+            if column in schema[name]:
+                if problem := _method_problem(method, schema[name][column]):
+                    yield _finding(place, problem)
+            elif not place.optional:
+                yield _finding(place, f"table `{name}` has no column `{column}`{did_you_mean(column, schema[name])}")
 
 
-def _missing(place: RuleLocation, message: str) -> Iterator[ProjectFinding]:
-    if not place.optional:
-        yield ProjectFinding(place.file, place.line, place.key, message)
+def _finding(place: RuleLocation, message: str) -> ProjectFinding:
+    return ProjectFinding(place.file, place.line, place.key, message)
 
 
 def _method_problem(method: Method, column: Column) -> str:
@@ -130,8 +125,11 @@ def _method_problem(method: Method, column: Column) -> str:
 
 def _update(name: str, rule: TableRule, columns: Mapping[str, Column], addresses: Collection[str]) -> Step | None:
     """Return one UPDATE for all of a table's columns, or None if there is nothing to change."""
-    methods = {column: method for column, (method, _place) in rule.columns.items() if column in columns}
-    methods = {column: method for column, method in methods.items() if method is not Method.KEEP}
+    methods = {
+        column: method
+        for column, (method, _place) in rule.columns.items()
+        if column in columns and method is not Method.KEEP
+    }
     if rule.truncate or not methods:
         return None
     changes = [
@@ -160,17 +158,12 @@ def replacement(method: Method, column: Column, addresses: Collection[str] = ())
     number = f"CONV(LEFT({digest}, 7), 16, 10)"
     if method is Method.IP and column.type in NUMBERS:
         return f"IF({name} IS NULL, NULL, {FIRST_TEST_ADDRESS + 1} + {number} % 254)"
-    expression = _EXPRESSIONS[method](digest, number)
+    expression = {
+        Method.EMAIL: f"CONCAT(LEFT({digest}, 16), '@example.com')",
+        Method.NAME: f"ELT(1 + {number} % {len(FAKE_NAMES)}, {', '.join(map(literal, FAKE_NAMES))})",
+        Method.PHONE: f"CONCAT('+1 555 ', LPAD({number} % 10000000, 7, '0'))",
+        Method.ADDRESS: f"CONCAT(1 + {number} % 200, ' Sample Street')",
+        Method.IP: f"CONCAT('192.0.2.', 1 + {number} % 254)",
+        Method.HASH: f"LEFT({digest}, 32)",
+    }[method]
     return f"IF({name} = '', '', LEFT({expression}, {column.length}))"
-
-
-_EXPRESSIONS: Mapping[Method, Callable[[str, str], str]] = {
-    Method.EMAIL: lambda digest, _number: f"CONCAT(LEFT({digest}, 16), '@example.com')",
-    Method.NAME: lambda _digest, number: (
-        f"ELT(1 + {number} % {len(FAKE_NAMES)}, {', '.join(map(literal, FAKE_NAMES))})"
-    ),
-    Method.PHONE: lambda _digest, number: f"CONCAT('+1 555 ', LPAD({number} % 10000000, 7, '0'))",
-    Method.ADDRESS: lambda _digest, number: f"CONCAT(1 + {number} % 200, ' Sample Street')",
-    Method.IP: lambda _digest, number: f"CONCAT('192.0.2.', 1 + {number} % 254)",
-    Method.HASH: lambda digest, _number: f"LEFT({digest}, 32)",
-}

@@ -11,13 +11,14 @@ from dataclasses import dataclass, replace
 from trivet.changes.sync.exchange import (
     SESSION,
     Contents,
+    MovedKey,
     contents_query,
     drop,
     exchange,
     recreate_database,
+    split_keys,
     swap_database_names,
 )
-from trivet.changes.sync.foreign_keys import MovedKey, split_keys
 from trivet.changes.sync.schema import broken_views
 from trivet.changes.sync.server import CLIENT, ROOT, Machine, Server
 from trivet.errors import RemoteError
@@ -115,18 +116,17 @@ class TargetDatabase:
         current = replace(current, tables=swap.incoming, views=tuple(set(current.views) - set(swap.broken_views)))
         if self.contents(self._outgoing).tables or set(swap.incoming) - set(self.contents(self.source).tables):
             self.was_undone = True
-            keys = [key.reversed() for key in swap.keys]
+            keys = [replace(key, before=key.after, after=key.before) for key in swap.keys]
             self.server.script(exchange(self.name, current, self.source, swap.outgoing, self._outgoing, keys))
         else:
             # No table has moved, but some triggers, views and foreign keys may be gone.
             drops = [f"DROP TRIGGER {identifier(name)};" for name in current.triggers]
-            self.server.script("\n".join([SESSION, *drops, *(key.key.add(key.before) for key in swap.keys)]), self.name)
+            self.server.script("\n".join([SESSION, *drops, *(key.add(key.before) for key in swap.keys)]), self.name)
         self.server.script(f"{self.drop_routines()}\n{swap.definitions}", self.name)
         self.server.sql(drop(self._outgoing))
         self.kept = ""
 
     def drop_routines(self) -> str:
-        """Return SQL that drops the routines and events of the live database."""
         name = literal(self.name)
         routines = self.server.rows(
             "ROUTINE_TYPE, ROUTINE_NAME", f"information_schema.ROUTINES WHERE ROUTINE_SCHEMA = {name}"
