@@ -231,7 +231,7 @@ class _DatabaseSync:
     @staticmethod
     def _view_names(server: ScratchDatabase) -> list[str]:
         query = "SELECT TABLE_NAME FROM information_schema.VIEWS WHERE TABLE_SCHEMA = DATABASE()"
-        return server.sql(query, DATA).split()
+        return server.sql(query, DATA).splitlines()
 
     def _replace(self, extras: str) -> None:
         """Swap the new database in and run the ``after`` commands. Restore the old database if that fails."""
