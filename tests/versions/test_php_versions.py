@@ -143,7 +143,7 @@ def test_a_deploy_changes_php_under_load(lab: LabState, tmp_path: Path) -> None:
     source = project(tmp_path, "8.4", "bz2")
     # Build first: the probe would only slow the build down.
     with Source(source).opened(description, print) as opened:
-        opened.release(description, build_settings(description), print)
+        opened.release(build_settings(description), print)
     under_probe(lab, partial(deploy, description, source))
     assert_runs(lab, "8.4", {"bz2"}, {"gmp"})
     assert "bz2" not in on(lab.nodes[0].name, "php -m").split()

@@ -89,7 +89,7 @@ class Integration:
                 limits = memory_limit_mib(item.type for item in opened.project.services)
                 member = target.member if is_active else self._provisioner.place_new(limits, None, log, target.id)
                 self.idle_controller.ensure_memory(target, log)
-                release = opened.release(as_environment(target), settings, log)
+                release = opened.release(settings, log)
                 check_database(release, as_environment(target).terms, branch)
                 opened.keep(release)
                 if not is_active or target.asleep:
@@ -154,7 +154,7 @@ class Integration:
     ) -> BranchEnvironment:
         environment.inherited = dict(self._inherited(environment.project))
         with open_project(Source.built(environment.release), environment, log) as opened:
-            release = opened.release(as_environment(environment), BuildSettings(), log)
+            release = opened.release(BuildSettings(), log)
             if origin is not None and not has_php(replace(origin, inherited=environment.inherited), opened.application):
                 log(
                     f"W: {origin.branch} uses a different Debian release, "

@@ -208,7 +208,7 @@ class Provisioner:
 
     def redeploy(self, environment: BranchEnvironment, log: Log) -> None:
         with open_project(Source.built(environment.release), environment, log) as opened:
-            self.deploy(environment, opened, opened.release(as_environment(environment), BuildSettings(), log), log)
+            self.deploy(environment, opened, opened.release(BuildSettings(), log), log)
 
     def deploy(self, environment: BranchEnvironment, opened: CheckedProject, release: Release, log: Log) -> None:
         """Deploy a release to the containers, and update the router."""

@@ -117,10 +117,6 @@ class Output:
             typer.confirm(question, abort=True)
 
 
-def output_for(json: bool) -> Output:
-    return Output(json)
-
-
 def table_of(columns: Iterable[str | Column], rows: Iterable[Iterable[RenderableType]], **options: Any) -> Table:
     table = Table(*columns, **options)
     for row in rows:

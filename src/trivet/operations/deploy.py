@@ -73,7 +73,7 @@ def build_and_plan_checked(
     """Build the release of a checked project and plan the deploy, without changing the environment."""
     variables = variables_of(environment)
     deploys.check()
-    release = project.release(environment, settings, log)
+    release = project.release(settings, log)
     other_releases = project.releases_beside(settings, log)
     for item in (release, *other_releases):
         check_database(item, environment.terms, environment.name)

@@ -17,7 +17,7 @@ from typing import Any
 import pytest
 
 from tests.unit.probe.shop_server import Fault, Request, ShopServer
-from trivet.cli.output import output_for
+from trivet.cli.output import Output
 from trivet.cli.probe import show_report
 from trivet.errors import InputError
 from trivet.probe import FailureKind, Probe, ProbeError, ProbeReport, ProbeSettings
@@ -287,7 +287,7 @@ def test_unreachable_node_leaves_orders_unverified_not_lost(capsys: pytest.Captu
     assert report.total.failures == report.orders.missing == report.orders.found == 0
     assert not report.orders.verified
     assert report.orders.nodes[0].error is not None
-    show_report(output_for(False), report)
+    show_report(Output(False), report)
     assert "not verified on every node" in capsys.readouterr().out
     assert not report.ok
 

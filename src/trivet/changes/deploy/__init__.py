@@ -7,8 +7,9 @@ From then on, the operator must resume the deploy (``--resume``) or revert it (`
 
 from __future__ import annotations
 
-from trivet.changes.deploy.deploys import DeployReport, Deploys
+from trivet.changes.deploy.deploys import Deploys
 from trivet.changes.deploy.plan import WHAT_HAPPENS, DeployPlan, DeployStep
+from trivet.changes.deploy.run import DeployReport
 from trivet.changes.deploy.source import Source
 
 __all__ = ["WHAT_HAPPENS", "DeployPlan", "DeployReport", "DeployStep", "Deploys", "Source"]

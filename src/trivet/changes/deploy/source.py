@@ -167,7 +167,7 @@ class CheckedProject:
     built: Mapping[str, Release] = field(default_factory=dict)
     beside: tuple[Application, ...] = ()
 
-    def release(self, environment: Environment, settings: BuildSettings, log: LogFunction) -> Release:
+    def release(self, settings: BuildSettings, log: LogFunction) -> Release:
         """Build the application's release, or reuse an identical build."""
         return self._release(self.application, settings, log)
 

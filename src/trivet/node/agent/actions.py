@@ -13,9 +13,9 @@ import re
 from collections.abc import Sequence
 from pathlib import Path
 
-from trivet.node.agent.arguments import Config, Response, Subparsers, add_command
 from trivet.node.agent.events import EVENTS_DIRECTORY, EventJournal
 from trivet.node.agent.symptoms import REPAIRS
+from trivet.node.common.arguments import Config, Response, Subparsers, add_command
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.common.repair import RepairFunction

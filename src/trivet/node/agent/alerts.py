@@ -11,9 +11,9 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import Any
 
-from trivet.node.agent.arguments import Config, Response, Subparsers, add_command, add_group
 from trivet.node.agent.receivers import DELIVERY_ERRORS, Alert, Receiver
 from trivet.node.agent.repair import IncidentEvent, Notice, Policy
+from trivet.node.common.arguments import Config, Response, Subparsers, add_command, add_group
 from trivet.node.common.symptom import Symptom
 from trivet.node.specs.host import HEAL_FILE
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import argparse
 from dataclasses import asdict
 
-from trivet.node.agent.arguments import Config, Response, Subparsers, add_command, add_flag_options, check_expiry
+from trivet.node.common.arguments import Config, Response, Subparsers, add_command, add_flag_options, check_expiry
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.health.config import ANNOUNCED_DIRECTORY, ANNOUNCED_FLAG
 

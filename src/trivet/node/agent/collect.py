@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import argparse
 
-from trivet.node.agent.arguments import Config, Response, Subparsers, add_command
 from trivet.node.agent.priority import low_priority
+from trivet.node.common.arguments import Config, Response, Subparsers, add_command
 from trivet.node.status.collect import COLLECTORS, FREQUENT_COLLECTORS, collect_node
 
 

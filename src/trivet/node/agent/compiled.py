@@ -16,7 +16,7 @@ import tempfile
 import zipfile
 from pathlib import Path
 
-from trivet.node.agent.arguments import Config, Response, Subparsers, add_command
+from trivet.node.common.arguments import Config, Response, Subparsers, add_command
 from trivet.node.common.errors import AgentError
 
 RETAINED_VERSIONS = 2

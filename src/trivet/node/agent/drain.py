@@ -10,7 +10,7 @@ from __future__ import annotations
 import argparse
 from dataclasses import asdict
 
-from trivet.node.agent.arguments import Config, Response, Subparsers, add_command, add_flag_options, check_expiry
+from trivet.node.common.arguments import Config, Response, Subparsers, add_command, add_flag_options, check_expiry
 from trivet.node.common.drain import Drain
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.health.config import DRAIN_DIRECTORY, NodeConfig, configured_settings

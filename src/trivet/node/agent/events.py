@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from trivet.node.agent.arguments import Config, Response, Subparsers, add_command
+from trivet.node.common.arguments import Config, Response, Subparsers, add_command
 from trivet.node.specs import host
 
 EVENTS_DIRECTORY = host.EVENTS_DIRECTORY.default

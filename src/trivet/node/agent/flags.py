@@ -11,7 +11,7 @@ import argparse
 from dataclasses import asdict, replace
 
 from trivet.node.agent import lease, units
-from trivet.node.agent.arguments import Config, Response, Subparsers, add_command, add_group
+from trivet.node.common.arguments import Config, Response, Subparsers, add_command, add_group
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.common.listed_flags import FlagKind, ListedFlag, list_flag_files

@@ -28,7 +28,6 @@ from typing import Any
 
 from trivet.node.agent import actions, liveness
 from trivet.node.agent.alerts import Alerts, build_alert, parse_alerts
-from trivet.node.agent.arguments import Config, Response, Subparsers, add_command
 from trivet.node.agent.channel import PORT, Channel, UntrustedMessage, create_listener
 from trivet.node.agent.events import EVENTS_DIRECTORY, EventJournal
 from trivet.node.agent.lease import VoteFile
@@ -45,6 +44,7 @@ from trivet.node.agent.repair import (
     memory_to_dict,
 )
 from trivet.node.agent.systemd import notify, watchdog_seconds
+from trivet.node.common.arguments import Config, Response, Subparsers, add_command
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles

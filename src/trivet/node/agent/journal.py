@@ -18,7 +18,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from trivet.node.agent.arguments import Config, Response, Subparsers, add_command, add_group
+from trivet.node.common.arguments import Config, Response, Subparsers, add_command, add_group
 from trivet.node.common.errors import AgentError
 from trivet.node.health import formats
 from trivet.node.specs import host

@@ -21,7 +21,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import TextIO
 
-from trivet.node.agent.arguments import Config, Response, Subparsers, add_command
+from trivet.node.common.arguments import Config, Response, Subparsers, add_command
 from trivet.node.health.config import LEASE_FILE
 from trivet.node.health.facts import LeaseMode
 

@@ -24,11 +24,11 @@ import logging
 from collections.abc import Awaitable, Iterable
 from pathlib import Path
 
-from trivet.node.agent.arguments import Config, Response, Subparsers, add_command
 from trivet.node.agent.check_port import CheckPort, create_listener
 from trivet.node.agent.drain import SERVICES
 from trivet.node.agent.lease import is_vote_taken
 from trivet.node.agent.systemd import notify, watchdog_seconds
+from trivet.node.common.arguments import Config, Response, Subparsers, add_command
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.health.config import DRAIN_DIRECTORY, LEASE_FILE, NodeConfig

@@ -19,9 +19,9 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, TextIO
 
-from trivet.node.agent.arguments import Config, Response, Subparsers, add_command
 from trivet.node.agent.commands import MODULES, dispatch, named
 from trivet.node.agent.priority import low_priority
+from trivet.node.common.arguments import Config, Response, Subparsers, add_command
 
 READY = {"session": "ready"}
 

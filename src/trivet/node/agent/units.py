@@ -12,7 +12,7 @@ import re
 import subprocess
 from dataclasses import asdict
 
-from trivet.node.agent.arguments import Config, Response, Subparsers, add_command, add_flag_options, add_group
+from trivet.node.common.arguments import Config, Response, Subparsers, add_command, add_flag_options, add_group
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.health.config import DISABLED_UNITS_DIRECTORY

@@ -9,6 +9,7 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
+from trivet.node.common.arguments import Subparsers, add_command, add_group
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.services.acme.lego import Order
@@ -17,12 +18,11 @@ from trivet.node.services.application.releases import Store
 from trivet.node.specs.acme import STATE_FILE
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("acme", help="manage the ACME certificate").add_subparsers(required=True)
-    command = commands.add_parser("renew", help="order a certificate if one is due, and install the newest")
+def add_commands(subparsers: Subparsers) -> None:
+    commands = add_group(subparsers, "acme", "manage the ACME certificate")
+    command = add_command(commands, "renew", run_renew, "order a certificate if one is due, and install the newest")
     command.add_argument("--retry", action="store_true", help="skip the one-hour delay after a failure")
     command.add_argument("--force", action="store_true", help="order a certificate with a new key even if none is due")
-    command.set_defaults(run=run_renew)
 
 
 def run_renew(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:

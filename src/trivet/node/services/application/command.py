@@ -13,6 +13,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from trivet.node.common.arguments import Subparsers, add_command, add_group, add_seconds
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
@@ -29,7 +30,6 @@ from trivet.node.services.application import (
     web,
     workers,
 )
-from trivet.node.services.application.arguments import add_command
 from trivet.node.services.application.cron import units as cron_units
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.php import InventoryPhp
@@ -43,10 +43,8 @@ START_SECONDS = 90.0
 POLL_SECONDS = 0.2
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("release", help="manage the application releases on this node").add_subparsers(
-        required=True
-    )
+def add_commands(subparsers: Subparsers) -> None:
+    commands = add_group(subparsers, "release", "manage the application releases on this node")
     add = partial(add_command, commands)
     add("list", run_list, "list releases and instances, and show the active one")
     receive = add("receive", run_receive, "store an archive from standard input on the shared volume", "release")
@@ -78,7 +76,7 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
     add("retire", run_retire, "stop all other instances and remove old releases", "instance")
     add("discard", run_discard, "stop and remove an inactive instance", "instance")
     sync = add("sync", run_sync, "activate the environment's recorded instance on this node")
-    sync.add_argument("--wait", type=float, default=0.0, metavar="SECONDS", help="time to wait for the shared volume")
+    add_seconds(sync, "--wait", "time to wait for the shared volume", default=0.0)
     add("rest", run_rest, "stop the active instance's crons and workers")
     add("work", run_work, "start the active instance's workers")
     add("end-consumers", run_end_consumers, "stop Magento's queue consumers; they restart automatically")

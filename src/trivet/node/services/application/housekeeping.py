@@ -17,6 +17,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
+from trivet.node.common.arguments import Subparsers
 from trivet.node.common.command import run_command
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import logs
@@ -45,7 +46,7 @@ LOGROTATE = f"""{{
 """
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
+def add_commands(subparsers: Subparsers) -> None:
     subparsers.add_parser("housekeeping", help="rotate logs, remove old reports and locks").set_defaults(run=run)
 
 

@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from trivet.node.common.arguments import Subparsers
 from trivet.node.common.errors import AgentError
 from trivet.node.services.application.instance import Instance, active_instance
 from trivet.node.services.application.shell import exec_program
@@ -24,7 +25,7 @@ APP_LOG_DIRECTORIES = ("var/log", "log", "logs")
 """Directories where applications write logs, such as Magento's ``system.log`` and ``exception.log``."""
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
+def add_commands(subparsers: Subparsers) -> None:
     logs = subparsers.add_parser("logs", help="print an application log; without a name, list the logs")
     logs.add_argument("name", nargs="?", default="")
     logs.add_argument("--lines", type=int, default=100)

@@ -9,9 +9,9 @@ from dataclasses import asdict, replace
 from functools import partial
 from typing import Any
 
+from trivet.node.common.arguments import Subparsers, add_command
 from trivet.node.common.errors import AgentError
 from trivet.node.services.application import instance, pending_release, recipes, schema, sessions, static
-from trivet.node.services.application.arguments import add_command
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.shell import NO_RELEASE
 from trivet.node.services.application.upgrade import forecast
@@ -20,7 +20,7 @@ UPGRADE_REASON = "the deploy hook runs setup:upgrade, which recreates the databa
 SESSION_MOVE_REASON = "sessions must be copied to the other Redis instance"
 
 
-def add_commands(commands: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
+def add_commands(commands: Subparsers) -> None:
     add = partial(add_command, commands)
     add("schema", run_schema, "list the modules whose database schema differs from the active release", "instance")
     add("foresee", run_foresee, "check whether setup:upgrade is needed; if not, the deploy hook skips it", "instance")

@@ -14,9 +14,9 @@ import time
 from collections.abc import Mapping, Sequence
 from typing import Any, NoReturn
 
+from trivet.node.common.arguments import Subparsers, add_command
 from trivet.node.common.errors import AgentError
 from trivet.node.services.application import hooks
-from trivet.node.services.application.arguments import add_command
 from trivet.node.services.application.instance import Instance, active_instance, platform_variable
 
 FRAGMENT_BYTES = 4 * 1024 * 1024
@@ -45,7 +45,7 @@ WORLD_READABLE = 0o444
 """The client ignores a world-writable option file. This one is in memory, and only child processes inherit it."""
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
+def add_commands(subparsers: Subparsers) -> None:
     parser = subparsers.add_parser("application", help="access the active application on this node")
     parser.add_argument("--of", default="", metavar="NAME", help="application name, if there are several")
     commands = parser.add_subparsers(required=True)

@@ -14,12 +14,12 @@ from functools import partial
 from types import FrameType
 from typing import Any, NoReturn
 
+from trivet.node.common.arguments import Subparsers, add_command, add_group
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.common.listed_flags import Config
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
-from trivet.node.services.application.arguments import add_command
 from trivet.node.services.application.instance import list_units
 from trivet.node.services.backup import binary_logs, exchange, make, restore, stored
 from trivet.node.services.backup.catalogue import is_due, next_to_verify, parse_verification
@@ -57,8 +57,8 @@ REBUILT_MESSAGE = (
 )
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("backup", help="manage backups").add_subparsers(required=True)
+def add_commands(subparsers: Subparsers) -> None:
+    commands = add_group(subparsers, "backup", "manage backups")
     add = partial(add_command, commands)
     create = add("create", run_create, "create a backup on this node; progress goes to standard error")
     create.add_argument("--keep", default="", metavar="NAME", help="retain it indefinitely under this name")

@@ -12,13 +12,13 @@ from collections.abc import Mapping
 from typing import Any
 from urllib.parse import urlsplit, urlunsplit
 
+from trivet.node.common.arguments import Subparsers, add_command, add_group, add_seconds
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.common.wait import attempts
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline
 from trivet.node.health.http import OK, Response, exchange
-from trivet.node.services.application.arguments import add_command
 from trivet.node.services.cache import keys
 from trivet.node.services.cache.collect import collect
 from trivet.node.services.cache.relay import Relay
@@ -31,11 +31,11 @@ CHECK_SECONDS = 5.0
 MIB = 1024 * 1024
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("cache", help="manage the page cache").add_subparsers(required=True)
+def add_commands(subparsers: Subparsers) -> None:
+    commands = add_group(subparsers, "cache", "manage the page cache")
     add_command(commands, "relay", run_relay, "run the relay that sends purges to every node")
     status = add_command(commands, "status", run_status, "show this node's Varnish statistics")
-    status.add_argument("--wait", type=float, default=0.0, metavar="SECONDS", help="time to wait for it to start")
+    add_seconds(status, "--wait", "time to wait for it to start", default=0.0)
     purge = add_command(commands, "purge", run_purge, "purge pages on all nodes")
     purge.add_argument("key", nargs="+", help=f"a tag, or {keys.ALL}")
     look = add_command(commands, "look", run_look, "show a guest page's cache state on this node", "url")

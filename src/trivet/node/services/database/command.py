@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.node.common import clients as client_loops
+from trivet.node.common.arguments import Subparsers, add_command, add_group, add_seconds
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
@@ -29,7 +30,6 @@ from trivet.node.services.database import clients
 from trivet.node.services.database import collect as database
 from trivet.node.services.database.election import MemberReport, elect, is_known_uuid, start_mode
 from trivet.node.services.database.facts import DatabaseFacts
-from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 from trivet.node.specs import database as contract
 
 TIMEOUT_SECONDS = 5.0
@@ -59,20 +59,24 @@ STOP_POLL_SECONDS = 0.5
 
 
 def add_commands(subparsers: Subparsers) -> None:
-    commands = Subcommands(subparsers, "database", "manage the local MariaDB")
-    commands.add("status", run_status, "print its status")
-    commands.add("report", run_report, "print its election report (read-only)")
-    commands.add("settle", run_settle, "stop a server that has no primary component and recover its position")
-    bootstrap = commands.add("bootstrap", run_bootstrap, "form the primary component from this node's data")
+    commands = add_group(subparsers, "database", "manage the local MariaDB")
+    add_command(commands, "status", run_status, "print its status")
+    add_command(commands, "report", run_report, "print its election report (read-only)")
+    add_command(commands, "settle", run_settle, "stop a server that has no primary component and recover its position")
+    bootstrap = add_command(commands, "bootstrap", run_bootstrap, "form the primary component from this node's data")
     bootstrap.add_argument("--position", required=True, metavar="UUID:SEQNO", help="the elected position")
-    election = commands.add("elect", run_elect, "choose the member to bootstrap from the reports of all members")
+    election = add_command(
+        commands, "elect", run_elect, "choose the member to bootstrap from the reports of all members"
+    )
     election.add_argument("reports", type=json.loads, metavar="JSON", help="reports keyed by node name")
-    applied = commands.add("applied", run_applied, "wait until a commit has been applied on this node")
+    applied = add_command(commands, "applied", run_applied, "wait until a commit has been applied on this node")
     applied.add_argument("seqno", type=int)
     add_seconds(applied, "--wait", "maximum time to wait")
-    watch = commands.add("clients", run_clients, "list proxied connections and those a switchover would interrupt")
+    watch = add_command(
+        commands, "clients", run_clients, "list proxied connections and those a switchover would interrupt"
+    )
     add_seconds(watch, "--watch", "time to wait for them to end", default=0.0)
-    close = commands.add("close", run_close, "close idle connections that are not in a transaction")
+    close = add_command(commands, "close", run_close, "close idle connections that are not in a transaction")
     close.add_argument("--up-to", type=int, required=True, metavar="NUMBER", help="highest connection ID to close")
     add_seconds(close, "--wait", "time to wait for them to idle")
 

@@ -10,6 +10,7 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
+from trivet.node.common.arguments import Subparsers, add_command, add_group, add_seconds
 from trivet.node.common.errors import AgentError
 from trivet.node.common.wait import attempts
 from trivet.node.health.config import NodeConfig
@@ -19,7 +20,6 @@ from trivet.node.services.dns.collect import collect
 from trivet.node.services.dns.settings import Settings
 from trivet.node.services.dns.watch import Watcher
 from trivet.node.services.dns.wire import query_watcher
-from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 from trivet.node.specs.dns import GDNSD, SERVER_UNIT, WATCHER_UNIT
 
 CHECK_SECONDS = 4.0
@@ -27,11 +27,11 @@ PROPAGATION_SECONDS = 15.0
 
 
 def add_commands(subparsers: Subparsers) -> None:
-    commands = Subcommands(subparsers, "dns", "manage DNS failover")
-    commands.add("watch", run_watch, "run the watcher, which removes dead addresses from DNS")
-    status = commands.add("status", run_status, "print the local watcher's report")
+    commands = add_group(subparsers, "dns", "manage DNS failover")
+    add_command(commands, "watch", run_watch, "run the watcher, which removes dead addresses from DNS")
+    status = add_command(commands, "status", run_status, "print the local watcher's report")
     add_seconds(status, "--wait", "time to wait for it to start", default=0.0)
-    challenge = commands.add("challenge", run_challenge, "publish an ACME challenge on every gdnsd")
+    challenge = add_command(commands, "challenge", run_challenge, "publish an ACME challenge on every gdnsd")
     challenge.add_argument("verb", choices=("present", "cleanup"))
     challenge.add_argument("record")
     challenge.add_argument("proof")

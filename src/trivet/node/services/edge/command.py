@@ -9,6 +9,7 @@ import logging
 from collections.abc import Mapping
 from typing import Any
 
+from trivet.node.common.arguments import Subparsers, add_command, add_group, add_seconds
 from trivet.node.common.errors import AgentError
 from trivet.node.common.wait import attempts
 from trivet.node.health.config import NodeConfig
@@ -17,12 +18,11 @@ from trivet.node.services.cache import edges, wire
 from trivet.node.services.edge.relay import EdgeRelay, request_node
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("edge", help="commands for an edge").add_subparsers(required=True)
-    commands.add_parser("relay", help="run the relay that follows the nodes' purges").set_defaults(run=run_relay)
-    certificate = commands.add_parser("certificate", help="fetch and install the nodes' TLS certificate")
-    certificate.add_argument("--wait", type=float, default=0.0, metavar="SECONDS", help="time to wait for a node")
-    certificate.set_defaults(run=run_certificate)
+def add_commands(subparsers: Subparsers) -> None:
+    commands = add_group(subparsers, "edge", "commands for an edge")
+    add_command(commands, "relay", run_relay, "run the relay that follows the nodes' purges")
+    certificate = add_command(commands, "certificate", run_certificate, "fetch and install the nodes' TLS certificate")
+    add_seconds(certificate, "--wait", "time to wait for a node", default=0.0)
 
 
 def run_relay(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:

@@ -10,10 +10,10 @@ import xml.etree.ElementTree as ElementTree
 from collections.abc import Mapping
 from typing import Any
 
+from trivet.node.common.arguments import Subparsers, add_command, add_group, add_seconds
 from trivet.node.common.errors import AgentError
 from trivet.node.common.wait import attempts
 from trivet.node.health.config import NodeConfig
-from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 from trivet.node.specs.files import VOLUME
 
 COMMAND_SECONDS = 60.0
@@ -22,8 +22,8 @@ POLL_SECONDS = 1.0
 
 
 def add_commands(subparsers: Subparsers) -> None:
-    commands = Subcommands(subparsers, "files", "manage the shared volume")
-    heal = commands.add("heal", run_heal, "start a heal and wait for it to finish")
+    commands = add_group(subparsers, "files", "manage the shared volume")
+    heal = add_command(commands, "heal", run_heal, "start a heal and wait for it to finish")
     add_seconds(heal, "--timeout", default=HEAL_SECONDS)
 
 

@@ -46,9 +46,11 @@ import socket
 import subprocess
 import time
 from collections.abc import Iterator, Mapping
+from functools import partial
 from pathlib import Path
 from typing import Any
 
+from trivet.node.common.arguments import Subparsers, add_command, add_group
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.common.wait import wait_until
@@ -56,7 +58,6 @@ from trivet.node.health.config import GATEWAY_DIRECTORY, NodeConfig
 from trivet.node.health.external import NoAnswer
 from trivet.node.services.gateway.arrivals import balancer_statistics
 from trivet.node.services.gateway.collect import parse_addresses
-from trivet.node.services.subcommands import Subcommands, Subparsers
 from trivet.node.specs.gateway import BALANCER, BALANCER_PORTS, MODE
 
 DIRECTORY = GATEWAY_DIRECTORY
@@ -91,7 +92,7 @@ class GatewayError(AgentError):
 
 def add_commands(subparsers: Subparsers) -> None:
     help_text = "move gateway addresses between nodes, or monitor a balancer"
-    add = Subcommands(subparsers, "gateway", help_text, dest="gateway_command").add
+    add = partial(add_command, add_group(subparsers, "gateway", help_text))
     forward = add("forward", run_forward, "send new connections to the next holder", "address", "next_address")
     release = add("release", run_release, "give up the address and become ineligible for it", "address")
     for command, seconds in ((forward, 600), (release, 900)):

@@ -12,9 +12,9 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+from trivet.node.common.arguments import Subparsers, add_command, add_group, add_seconds
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 
 SENDMAIL = "/usr/sbin/sendmail"
 SETTINGS = Path("/etc/msmtprc")
@@ -28,8 +28,8 @@ POLL_SECONDS = 0.5
 
 
 def add_commands(subparsers: Subparsers) -> None:
-    commands = Subcommands(subparsers, "mail", "test the application's outgoing mail")
-    test = commands.add("test", run_test, "send a test message and report its delivery status")
+    commands = add_group(subparsers, "mail", "test the application's outgoing mail")
+    test = add_command(commands, "test", run_test, "send a test message and report its delivery status")
     test.add_argument("to", metavar="ADDRESS")
     add_seconds(test, "--wait", "time to wait for the relay", default=30.0)
 

@@ -10,6 +10,7 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
+from trivet.node.common.arguments import Subparsers, add_command, add_group, add_seconds
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.metrics import trace
@@ -18,7 +19,6 @@ from trivet.node.services.metrics.settings import Settings
 from trivet.node.services.metrics.store import Store
 from trivet.node.services.metrics.summary import summarize
 from trivet.node.services.metrics.transactions import REQUEST_ID
-from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 from trivet.node.specs.application import INSTANCES
 from trivet.node.specs.metrics import DETAILS_FILE
 
@@ -26,24 +26,27 @@ Config = Mapping[str, Any]
 
 
 def add_commands(subparsers: Subparsers) -> None:
-    commands = Subcommands(subparsers, "metrics", "record and query metrics")
-    commands.add("record", run_record, "run the recorder")
-    ready = commands.add("ready", run_ready, "check that this node's metrics store responds")
+    commands = add_group(subparsers, "metrics", "record and query metrics")
+    add_command(commands, "record", run_record, "run the recorder")
+    ready = add_command(commands, "ready", run_ready, "check that this node's metrics store responds")
     add_seconds(ready, "--wait", "time to wait for it to start", default=0.0)
     for period in (
-        commands.add("figures", run_figures, "show charts and routes of all machines, from this node's store"),
-        commands.add("details", run_details, "show this machine's slow statements and errors, or a route's details"),
+        add_command(commands, "figures", run_figures, "show charts and routes of all machines, from this node's store"),
+        add_command(
+            commands, "details", run_details, "show this machine's slow statements and errors, or a route's details"
+        ),
     ):
         period.add_argument("--seconds", type=int, default=3600)
         period.add_argument("--route", default="")
-    query = commands.add("query", run_query, "evaluate PromQL queries")
+    query = add_command(commands, "query", run_query, "evaluate PromQL queries")
     query.add_argument("queries", metavar="JSON", help="object with the queries by name")
-    request = commands.add("request", run_request, "show this machine's records of a request", "id")
+    request = add_command(commands, "request", run_request, "show this machine's records of a request", "id")
     request.add_argument("--logs", type=int, default=0, metavar="SECONDS", help="how far back to search the logs")
-    statements = commands.add("statements", run_statements, "show this node's slow statements in a time range")
+    statements = add_command(commands, "statements", run_statements, "show this node's slow statements in a time range")
     statements.add_argument("since", type=float, metavar="EPOCH")
     statements.add_argument("until", type=float, metavar="EPOCH")
-    commands.add(
+    add_command(
+        commands,
         "profile",
         lambda args, config: trace.profile_url(NodeConfig.from_mapping(config), args.url),
         "profile a page request as a guest",

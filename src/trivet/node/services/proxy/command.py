@@ -18,6 +18,7 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from trivet.node.common.arguments import Subparsers, add_command, add_group, add_seconds
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.common.wait import attempts
@@ -36,7 +37,6 @@ from trivet.node.services.proxy.haproxy import (
     entry_commands,
     list_old_workers,
 )
-from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 from trivet.node.specs import gateway
 from trivet.node.specs.registry import BACKENDS
 
@@ -52,20 +52,20 @@ WAIT_POLL_SECONDS = 0.1
 
 
 def add_commands(subparsers: Subparsers) -> None:
-    commands = Subcommands(subparsers, "proxy", "control this node's HAProxy")
-    hold = commands.add("hold", run_hold, "hold new connections; active ones continue")
+    commands = add_group(subparsers, "proxy", "control this node's HAProxy")
+    hold = add_command(commands, "hold", run_hold, "hold new connections; active ones continue")
     hold.add_argument("backend", choices=tuple(HOLD_PORTS))
     add_seconds(hold, "--wait", "time to wait for active connections to end", default=0.0)
-    release = commands.add("release", run_release, "release the held connections")
+    release = add_command(commands, "release", run_release, "release the held connections")
     release.add_argument("backend", choices=tuple(HOLD_PORTS))
     for option, help_text in (
         ("--ready", "servers to use, in a backend with a single primary"),
         ("--maint", "servers to put into maintenance"),
     ):
         release.add_argument(option, default=(), type=_names, metavar="NODE,NODE", help=help_text)
-    sessions = commands.add("sessions", run_sessions, "show the sessions per backend and server")
+    sessions = add_command(commands, "sessions", run_sessions, "show the sessions per backend and server")
     sessions.add_argument("backend", nargs="?")
-    wait = commands.add("wait", run_wait, "wait until a server is in use, or is unused and idle")
+    wait = add_command(commands, "wait", run_wait, "wait until a server is in use, or is unused and idle")
     wait.add_argument("server", metavar="NODE")
     condition = wait.add_mutually_exclusive_group(required=True)
     for option, help_text in (
@@ -74,8 +74,8 @@ def add_commands(subparsers: Subparsers) -> None:
     ):
         condition.add_argument(option, type=_names, metavar="BACKEND,BACKEND", help=help_text)
     add_seconds(wait, "--timeout")
-    commands.add("states", run_states, "show the servers, holds and the writer")
-    commands.add("save", run_save, "save the server states for a reload")
+    add_command(commands, "states", run_states, "show the servers, holds and the writer")
+    add_command(commands, "save", run_save, "save the server states for a reload")
 
 
 def _names(text: str) -> tuple[str, ...]:

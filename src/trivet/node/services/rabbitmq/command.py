@@ -11,6 +11,7 @@ from dataclasses import asdict
 from functools import partial
 from typing import Any
 
+from trivet.node.common.arguments import Run, Subparsers, add_command, add_group, add_seconds
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline
@@ -18,17 +19,16 @@ from trivet.node.services.rabbitmq.broker import as_agent_error
 from trivet.node.services.rabbitmq.cluster import Report, local_member, why_cannot_form
 from trivet.node.services.rabbitmq.collect import collect
 from trivet.node.services.rabbitmq.definitions import Definitions, set_limits
-from trivet.node.services.subcommands import Run, Subcommands, Subparsers, add_seconds
 
 TIMEOUT_SECONDS = 5.0
 MIB = 2**20
 
 
 def add_commands(subparsers: Subparsers) -> None:
-    commands = Subcommands(subparsers, "rabbitmq", "manage the local broker")
+    commands = add_group(subparsers, "rabbitmq", "manage the local broker")
 
     def add(name: str, run: Run, help_text: str) -> argparse.ArgumentParser:
-        return commands.add(name, partial(_run_on_broker, run), help_text)
+        return add_command(commands, name, partial(_run_on_broker, run), help_text)
 
     add("state", run_state, "print its status, whether it is ready, and the queues that depend on it")
     add("report", run_report, "print its cluster membership, even if it is stopped")
@@ -47,7 +47,7 @@ def add_commands(subparsers: Subparsers) -> None:
     limits.add_argument("--disk-mib", type=int, required=True)
 
 
-def _run_on_broker(run: Run, args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
+def _run_on_broker(run: Run, args: argparse.Namespace, config: Mapping[str, Any]) -> object:
     with as_agent_error():
         return run(args, NodeConfig.from_mapping(config))
 

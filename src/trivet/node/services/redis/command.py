@@ -22,6 +22,7 @@ from dataclasses import asdict
 from typing import Any
 
 from trivet.node.common import clients as client_loops
+from trivet.node.common.arguments import Subparsers, add_command, add_group, add_seconds
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.common.wait import wait_until
@@ -31,7 +32,6 @@ from trivet.node.services.redis import collect as facts
 from trivet.node.services.redis.clients import InstanceClients
 from trivet.node.services.redis.collect import RedisClient, RedisReplyError
 from trivet.node.services.redis.facts import RedisInstance
-from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 from trivet.node.specs.redis import INSTANCES, SENTINEL_PORT
 
 STATUS_SECONDS = 5.0
@@ -57,13 +57,17 @@ NOMINATION_VALID_FRACTION = 2 / 3
 
 
 def add_commands(subparsers: Subparsers) -> None:
-    commands = Subcommands(subparsers, "redis", "manage Redis and Sentinel")
-    nominate = commands.add("nominate", run_nominate, "have Sentinel choose the replica for `failover` to promote")
-    failover = commands.add("failover", run_failover, "promote a replica to primary")
-    settled = commands.add("settled", run_settled, "wait until all Sentinels and replicas follow the new primary")
-    commands.add("status", run_status, "print the status on this node")
-    watch = commands.add("clients", run_clients, "list connections and those a switchover would interrupt")
-    close = commands.add("close", run_close, "close idle connections")
+    commands = add_group(subparsers, "redis", "manage Redis and Sentinel")
+    nominate = add_command(
+        commands, "nominate", run_nominate, "have Sentinel choose the replica for `failover` to promote"
+    )
+    failover = add_command(commands, "failover", run_failover, "promote a replica to primary")
+    settled = add_command(
+        commands, "settled", run_settled, "wait until all Sentinels and replicas follow the new primary"
+    )
+    add_command(commands, "status", run_status, "print the status on this node")
+    watch = add_command(commands, "clients", run_clients, "list connections and those a switchover would interrupt")
+    close = add_command(commands, "close", run_close, "close idle connections")
     for parser in (nominate, failover, settled, watch, close):
         parser.add_argument("instance", choices=tuple(INSTANCES))
     nominate.add_argument("--owner", required=True, help="owner to record for the nomination")

@@ -10,12 +10,12 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
+from trivet.node.common.arguments import Subparsers, add_command, add_group, add_seconds
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import SEARCH_ALLOCATION, SEARCH_ALLOCATION_FLAG, NodeConfig
 from trivet.node.health.facts import Flag
 from trivet.node.health.http import OK, Response, exchange
 from trivet.node.services.search.collect import parse_allocation
-from trivet.node.services.subcommands import Subcommands, Subparsers, add_seconds
 from trivet.node.specs.search import HTTP_PORT
 
 REQUEST_TIMEOUT_SECONDS = 30.0
@@ -38,16 +38,16 @@ WARM_TIMEOUT_SECONDS = 3.0
 
 
 def add_commands(subparsers: Subparsers) -> None:
-    commands = Subcommands(subparsers, "search", "manage the search cluster")
-    allocation = commands.add("allocation", run_allocation, "set which shards may be allocated")
+    commands = add_group(subparsers, "search", "manage the search cluster")
+    allocation = add_command(commands, "allocation", run_allocation, "set which shards may be allocated")
     allocation.add_argument("which", choices=("all", "primaries"))
     allocation.add_argument("--owner", default="operator", help="owner to record for the limit")
     add_seconds(allocation, "--expires", "time until the limit expires", default=ALLOCATION_SECONDS)
     add_seconds(allocation, "--wait", "with all: time to wait for all shards", default=0.0)
-    commands.add("flush", run_flush, "flush all indices to disk")
-    spread = commands.add("spread", run_spread, "replicate indices that exist only on this node")
+    add_command(commands, "flush", run_flush, "flush all indices to disk")
+    spread = add_command(commands, "spread", run_spread, "replicate indices that exist only on this node")
     add_seconds(spread, "--wait", "maximum time to wait", default=SPREAD_SECONDS)
-    commands.add("warm", run_warm, "warm up the local engine before it receives the shop's shards")
+    add_command(commands, "warm", run_warm, "warm up the local engine before it receives the shop's shards")
 
 
 def run_allocation(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:

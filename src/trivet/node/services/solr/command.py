@@ -10,11 +10,11 @@ import sys
 from collections.abc import Mapping
 from typing import Any
 
+from trivet.node.common.arguments import Subparsers, add_command, add_group
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.solr import cores
 from trivet.node.services.solr.supervisor import Supervisor
 from trivet.node.services.solr.volume import URL, Volume, as_solr
-from trivet.node.services.subcommands import Subcommands, Subparsers
 from trivet.node.specs.solr import PROGRAMS, VERSION
 
 SETTLE_SECONDS = 2.5
@@ -22,10 +22,10 @@ SETTLE_SECONDS = 2.5
 
 
 def add_commands(subparsers: Subparsers) -> None:
-    commands = Subcommands(subparsers, "solr", "manage Solr")
-    commands.add("keep", run_keep, "run Solr while this node holds the leader lock")
-    commands.add("status", run_status, "wait for the active node, and list its cores")
-    commands.add("configure", run_configure, "create or reload the cores given as JSON on standard input")
+    commands = add_group(subparsers, "solr", "manage Solr")
+    add_command(commands, "keep", run_keep, "run Solr while this node holds the leader lock")
+    add_command(commands, "status", run_status, "wait for the active node, and list its cores")
+    add_command(commands, "configure", run_configure, "create or reload the cores given as JSON on standard input")
 
 
 def run_keep(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:

@@ -9,10 +9,10 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
+from trivet.node.common.arguments import Subparsers, add_command, add_group, add_seconds
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import hooks
-from trivet.node.services.application.arguments import add_command
 from trivet.node.services.application.cron import units
 from trivet.node.services.application.cron.scheduler import Scheduler
 from trivet.node.services.application.cron.state import CHANGE_PAUSE, OPERATOR_PAUSE, CronState, due_minutes
@@ -23,15 +23,15 @@ from trivet.node.services.application.schedule import Cron
 LOOKAHEAD_MINUTES = 7 * 24 * 60
 
 
-def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    commands = subparsers.add_parser("cron", help="manage application crons").add_subparsers(required=True)
+def add_commands(subparsers: Subparsers) -> None:
+    commands = add_group(subparsers, "cron", "manage application crons")
     add = partial(add_command, commands)
     add("serve", run_serve, "run the cron scheduler")
     add("list", run_list, "list the crons and the node that runs them")
     add("run", run_one, "run a cron now and stream its output to standard error", "name")
     pause = add("pause", run_pause, "pause cron scheduling on all nodes")
     pause.add_argument("--owner", required=True)
-    pause.add_argument("--expires", required=True, type=float, metavar="SECONDS")
+    add_seconds(pause, "--expires")
     resume = add("resume", run_resume, "resume cron scheduling")
     for parser in (pause, resume):
         parser.add_argument(

@@ -13,12 +13,15 @@ Subparsers: TypeAlias = "argparse._SubParsersAction[argparse.ArgumentParser]"
 Config = Mapping[str, Any]
 """The content of ``node.json``."""
 Response = dict[str, Any]
+Run = Callable[[argparse.Namespace, Any], object]
 
 
 def add_command(
-    subparsers: Subparsers, name: str, run: Callable[[argparse.Namespace, Config], Response], summary: str
+    subparsers: Subparsers, name: str, run: Run, summary: str, *positionals: str
 ) -> argparse.ArgumentParser:
     parser = subparsers.add_parser(name, help=summary)
+    for positional in positionals:
+        parser.add_argument(positional)
     parser.set_defaults(run=run)
     return parser
 
@@ -27,10 +30,17 @@ def add_group(subparsers: Subparsers, name: str, summary: str) -> Subparsers:
     return subparsers.add_parser(name, help=summary).add_subparsers(required=True)
 
 
+def add_seconds(
+    parser: argparse.ArgumentParser, option: str, summary: str | None = None, *, default: float | None = None
+) -> None:
+    """Add an option for a duration. It is required unless it has a default."""
+    parser.add_argument(option, type=float, default=default, required=default is None, metavar="SECONDS", help=summary)
+
+
 def add_flag_options(parser: argparse.ArgumentParser, owner: str, expires: str = "time until it expires") -> None:
     """Add ``--owner`` and ``--expires`` with these help texts."""
     parser.add_argument("--owner", required=True, help=f"{owner} (recorded)")
-    parser.add_argument("--expires", required=True, type=float, metavar="SECONDS", help=expires)
+    add_seconds(parser, "--expires", expires)
 
 
 def check_expiry(seconds: float) -> None:
