@@ -10,6 +10,7 @@ from __future__ import annotations
 import http.client
 import threading
 import time
+import traceback
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -137,6 +138,8 @@ def _logging_errors() -> Iterator[None]:
         yield
     except TrivetError as error:
         print(error.message, flush=True)
+    except Exception:  # The watcher thread must survive, or no environment is paused any more.
+        traceback.print_exc()
 
 
 def _is_responding(environment: BranchEnvironment) -> bool:

@@ -7,6 +7,7 @@ import json
 import math
 import re
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -337,19 +338,21 @@ class Containers:
         self, name: str, command: Sequence[str], on_stderr: Callable[[str], None], *, stdin: str = ""
     ) -> tuple[int, str]:
         """Run a command as root in a container, stream its standard error, and return its exit code and output."""
-        with subprocess.Popen(
-            self._exec(name, command),
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.PIPE,
-        ) as process:
-            assert process.stdin is not None and process.stdout is not None and process.stderr is not None
+        # Output goes to a file, because a full pipe would block the command while its standard error is read.
+        with (
+            tempfile.TemporaryFile() as output,
+            subprocess.Popen(
+                self._exec(name, command), stdin=subprocess.PIPE, stdout=output, stderr=subprocess.PIPE
+            ) as process,
+        ):
+            assert process.stdin is not None and process.stderr is not None
             process.stdin.write(stdin.encode())
             process.stdin.close()
             for line in read_lines(process.stderr):
                 on_stderr(line)
-            output = process.stdout.read().decode(errors="replace")
-            return process.wait(), output
+            code = process.wait()
+            output.seek(0)
+            return code, output.read().decode(errors="replace")
 
     def _exec(self, name: str, command: Sequence[str]) -> list[str]:
         return self._incus("exec", "--force-noninteractive", name, "--", *command)

@@ -2,7 +2,7 @@
 """`python -m trivet.probe URL…`: run the probe as a process that writes its events as JSON lines.
 
 SIGINT, SIGTERM or the end of the control input stops the load. The probe then waits for in-flight requests and verifies
-the orders, unless a second signal arrives. The last line is always the report.
+the orders, unless the same signal arrives again. The last line is always the report.
 Exit status: 0 if nothing failed, 1 if something failed, 2 if the probe could not start.
 """
 

@@ -14,6 +14,7 @@ import re
 import subprocess
 import sys
 import threading
+import traceback
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -102,6 +103,8 @@ class MirrorQueue:
                 print(f"{project.name}: {event.branch}: {error.message}", flush=True)
             except subprocess.TimeoutExpired as error:
                 print(f"{project.name}: {event.branch}: Git timed out after {error.timeout:.0f} s", flush=True)
+            except Exception:  # The branch would stay busy, and its later events would be ignored.
+                traceback.print_exc()
 
 
 def mirror_branch(project: Project, event: PushEvent, directory: Path = SECRETS_DIRECTORY) -> None:

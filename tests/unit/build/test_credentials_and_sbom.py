@@ -33,7 +33,7 @@ def test_lists_only_composer_repositories() -> None:
     wanted = (Repository("https://repo.example.com"),)
     assert parse_repositories(json.dumps({"repositories": entries})) == wanted
     assert parse_repositories(json.dumps({"repositories": {"a": entries[0], "packagist.org": False}})) == wanted
-    assert parse_repositories("") == parse_repositories("{}") == ()
+    assert parse_repositories("") == parse_repositories("{}") == parse_repositories('{"repositories": null}') == ()
 
 
 def test_later_credential_source_takes_precedence() -> None:

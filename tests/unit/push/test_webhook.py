@@ -205,13 +205,14 @@ def test_mirrors_branches_in_parallel_and_each_in_order() -> None:
     until(lambda: done == ["other 1", "slow 1", "slow 4"])
 
 
-def test_mirrors_a_branch_again_after_git_timed_out() -> None:
+@pytest.mark.parametrize("error", [subprocess.TimeoutExpired("git", 120), OSError("disk full")])
+def test_mirrors_a_branch_again_after_an_error(error: Exception) -> None:
     project, timed_out, mirrored = Project("shop", {}, ()), threading.Event(), threading.Event()
 
     def mirror(_project: Project, _event: PushEvent) -> None:
         if not timed_out.is_set():
             timed_out.set()
-            raise subprocess.TimeoutExpired("git", 120)
+            raise error
         mirrored.set()
 
     follower = MirrorQueue(mirror)

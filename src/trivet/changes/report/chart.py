@@ -47,6 +47,7 @@ FAMILIES: Mapping[str, str] = {
     "resize": "out",
     "patch": "out",
     "upgrade": "out",
+    "reboot": "out",
     "replace": "out",
     "start": "out",
     "gate": "back",

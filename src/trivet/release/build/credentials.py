@@ -96,8 +96,8 @@ def check_credentials(work: BuildContext, environment: Mapping[str, str]) -> Non
 
 def parse_repositories(text: str) -> tuple[Repository, ...]:
     """Return the HTTP Composer repositories listed in the text of a composer.json."""
-    configured = _parse_json(PROJECT_FILE, text).get("repositories", [])
-    entries = configured.values() if isinstance(configured, dict) else configured
+    configured = _parse_json(PROJECT_FILE, text).get("repositories")
+    entries = configured if isinstance(configured, list) else as_dict(configured).values()
     return tuple(
         _parse_repository(entry)
         for entry in entries

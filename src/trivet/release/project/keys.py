@@ -116,7 +116,7 @@ HOOKS = (
     Key("post_deploy", "runs on one node after the release gets traffic"),
 )
 CRON = (
-    Key("spec", "five-field cron expression; supports `0/5`, names and `H`", refused="missing, or never runs"),
+    Key("spec", "five-field cron expression; supports `0/5`, names and `H`", refused="missing or malformed"),
     Key("cmd", "command to run", refused="neither this nor `commands.start` is set"),
     Key("commands", "`commands.start` is the newer form of `cmd`"),
     Key("shutdown_timeout", "seconds between SIGTERM and SIGKILL"),
