@@ -47,7 +47,7 @@ def until(condition: Callable[[], object], seconds: float) -> None:
 
 def under_load(lab: Environment, work: Callable[[], object]) -> ProbeReport:
     """Run ``work`` while the probe sends requests to the balancer, and assert that no order is lost."""
-    report, _ = measured(lab, RATE, lambda _listener: work())
+    report, _ = measured(lab, RATE, lambda _listener: work(), before=5.0)
     assert report.urls == (f"http://{lab.public_addresses[0]}",)
     assert report.orders and report.orders.verified and report.orders.found == report.orders.acknowledged > 0
     return report
