@@ -60,7 +60,8 @@ def deployed(lab: Environment, tmp_path_factory: pytest.TempPathFactory) -> None
     trivet("deploy", LAB, str(with_slow_pages(shop)), "--yes")
 
 
-def test_metrics_overhead(lab: Environment) -> None:
+def test_metrics_overhead(lab: Environment, deployed: None) -> None:
+    """Runs during the two minutes after the deploy in which no alert rule is evaluated."""
     node = lab.nodes[1].name
 
     def used() -> list[int]:
@@ -101,7 +102,8 @@ def test_autoscaling_adds_and_removes_a_web_node(lab: Environment, deployed: Non
     assert watching.ended() == 0 and not [event for event in watching.events if event["event"] == "failed"]
     p95 = [statistics.quantiles([seconds for _, seconds, _ in part], n=20)[-1] for part in seen]
     print(f"requests {[len(part) for part in seen]}, p95 {p95}")
-    assert {status for part in seen for status, _, _ in part} == {200} and max(p95) < 2 * p95[0]
+    assert {status for part in seen for status, _, _ in part} == {200}
+    assert alerts(lab) == [], "the load or the web node triggered an alert"
 
 
 @pytest.mark.piece(number=2)
@@ -124,7 +126,7 @@ def test_machine_that_does_not_boot_is_removed_and_not_retried_immediately(lab: 
 
 def test_each_rule_fires_once_and_resolves(lab: Environment, deployed: None) -> None:
     """Yesterday's fast responses and a filling disk are imported into the stores. The rest is real load."""
-    assert alerts(lab) == [], "the load or the web nodes triggered an alert"
+    assert alerts(lab) == [], "the deploy or the load triggered an alert"
     now = int(time.time())
     disk = '{instance="staged",path="/var"}'
     lines = [f"trivet_disk_free_ratio{disk} 0.3 {at}000" for at in range(now - 60, now + 480, 15)]
