@@ -15,6 +15,7 @@ import yaml
 
 from tests import package_repository
 from tests.failures.commands import Run, healthy, on, record, trivet
+from tests.labs import converged
 from trivet.api import Environment, measured
 from trivet.machines.lab import LabState
 from trivet.node.specs.debian import BOOKWORM, TRIXIE
@@ -30,12 +31,11 @@ KILLED_AFTER_SECONDS = 30.0
 def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabState]:
     """Yield a Debian 12 lab with the demo shop deployed, and a package source that has its PHP for Debian 13."""
     name = os.environ.get("TRIVET_UPGRADE_LAB", "upgrade")
+    # A kept lab has already been upgraded.
     trivet("lab", "down", name)
-    trivet("lab", "up", name, "--like", "production", "--release", BOOKWORM.name, timeout=1800)
-    trivet("converge", name, timeout=1800)
+    state = converged(name, "--release", BOOKWORM.name)
     project = copy_demo_shop(BOOKWORM.name, tmp_path_factory.mktemp("project") / "shop")
     trivet("deploy", name, str(project), "--yes", timeout=1800)
-    state = LabState.load(name)
     with package_repository.serve() as settings:
         (state.inventory / "group_vars/all/php.yml").write_text(yaml.safe_dump({"php_source": settings["php_source"]}))
         yield state
