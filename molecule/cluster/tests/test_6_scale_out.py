@@ -16,18 +16,20 @@ from trivet.changes.scaling import ScaleIn, ScaleOut
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import Lab, LabState
 from trivet.model import Node
+from trivet.node.common.wait import attempts, wait_until
 from trivet.paths import state_directory
 
 pytestmark = pytest.mark.long
 
 RATE = 25.0
 LEAST_REQUESTS = 1000
+WAIT_SECONDS = 60.0
 
 
 def requests_of(node: Host) -> int:
-    """Count the requests in a node's nginx log, excluding HAProxy's health checks."""
+    """Count the probe's requests in a node's nginx log. Health and readiness checks bypass the load balancing."""
     log = node.check_output("cat /var/log/nginx/access.log")
-    return sum("/health_check.php" not in line for line in log.splitlines())
+    return sum('"trivet-probe"' in line for line in log.splitlines())
 
 
 def test_scale_out_and_in_under_load(lab: LabState, nodes: list[Host]) -> None:
@@ -39,12 +41,12 @@ def test_scale_out_and_in_under_load(lab: LabState, nodes: list[Host]) -> None:
         grown = load_environment(lab.name)
         (web,) = grown.web_nodes
         seen["status"] = {node.name: node.state for node in Lab(lab.name).status().nodes}[web.name]
-        seen["verdict"] = api.Environment(grown).status().state.value
+        seen["verdict"] = _settled_state(api.Environment(grown))
         seen["web only"] = _services(nodes, web)
         seen["served"] = _await_requests(nodes, web)
         ScaleIn(grown, 1, listener=listener).apply()
 
-    report, _ = measured(environment, RATE, work, listener=print)
+    report, _ = measured(environment, RATE, work, before=5.0, listener=print)
     (state_directory() / lab.name / "scale-out-report.json").write_text(json.dumps(report.to_json()))
     assert seen["status"] == "running"
     assert seen["verdict"] == "healthy"
@@ -70,6 +72,14 @@ def test_nothing_of_the_web_node_is_left(lab: LabState, nodes: list[Host]) -> No
     assert address not in accounts.split()
 
 
+def _settled_state(environment: api.Environment) -> str:
+    """Return the state once it is healthy, or the last one. A scale-out may end while responses are still slow."""
+    for _ in attempts(WAIT_SECONDS, 2.0):
+        if (state := environment.status().state.value) == "healthy":
+            break
+    return state
+
+
 def _host(nodes: list[Host], web: Node) -> Host:
     configuration = nodes[0].backend.ssh_config
     return testinfra.get_host(f"ssh://{web.address}?ssh_config={configuration}")
@@ -83,5 +93,5 @@ def _services(nodes: list[Host], web: Node) -> dict[str, bool]:
 def _await_requests(nodes: list[Host], web: Node) -> int:
     """Count the client requests that the web node served. Its log is flushed every five seconds."""
     host = _host(nodes, web)
-    host.check_output("sleep 10")
+    wait_until(lambda: requests_of(host), WAIT_SECONDS, 2.0)
     return requests_of(host)
