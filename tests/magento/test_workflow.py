@@ -64,7 +64,7 @@ def assert_every_node_runs(lab: ShopLab, version: str) -> None:
 def assert_no_request_fails(lab: ShopLab, change: Callable[[], object]) -> None:
     environment = load_environment(lab.name)
     report, _ = measured(
-        environment, RATE, lambda _listener: change(), contract="pages", patience=DEPLOY_TIMEOUT_SECONDS
+        environment, RATE, lambda _listener: change(), contract="pages", patience=DEPLOY_TIMEOUT_SECONDS, before=5.0
     )
     print(f"{report.total.failures} of {report.total.requests} requests failed")
     assert report.total.requests > 0 and report.total.failures == 0, report.failures

@@ -104,7 +104,7 @@ def test_rollback_under_load(environment: Environment, nodes: list[Host]) -> Non
         with Deploys(environment, heard) as deploys:
             return deploys.rollback()
 
-    report, done = measured(environment, RATE, work, listener=print)
+    report, done = measured(environment, RATE, work, before=5.0, listener=print)
     assert report.total.failures == 0, report.failures
     assert report.orders.found == report.orders.acknowledged > 0
     assert serving(nodes) == {done.plan.instance} != was
