@@ -36,8 +36,10 @@ def trivet(*arguments: object, check: bool = True) -> subprocess.CompletedProces
 
 def converge(inventory: Path) -> list[str]:
     """Return the tasks that changed something."""
-    events = map(json.loads, trivet("converge", inventory, "--json").stdout.splitlines())
-    return [event["task"] for event in events if event.get("state") == "changed"]
+    *events, summary = map(json.loads, trivet("converge", inventory, "--json").stdout.splitlines())
+    tasks = [event["task"] for event in events if event.get("state") == "changed"]
+    # Only the summary counts the changes of no_log tasks.
+    return tasks or ["a no_log task"] * summary["changed"]
 
 
 def wait_until_healthy(inventory: Path) -> None:
