@@ -54,7 +54,10 @@ class Operator:
 def operator(tmp_path_factory: pytest.TempPathFactory) -> Operator:
     operator = Operator(tmp_path_factory.mktemp("operator"))
     operator.run(sys.executable, "-m", "venv", "venv")
-    operator.run("pip", "install", "--quiet", f"git+{collection_root().as_uri()}")
+    # Both installations use this clone, so that a commit during the test cannot make them differ.
+    operator.run("git", "clone", "--quiet", collection_root().as_uri(), "source")
+    # Compile on import instead: few of Ansible's modules are used.
+    operator.run("pip", "install", "--quiet", "--no-compile", f"git+{(operator.home / 'source').as_uri()}")
     return operator
 
 
@@ -83,7 +86,6 @@ def test_pip_installation_sets_up_the_lab(operator: Operator, lab: LabState, tmp
 
 def test_collection_changes_nothing_on_converged_nodes(operator: Operator, lab: LabState, tmp_path: Path) -> None:
     """The grid machine gets a Trivet that is built from the collection, and deploys with it."""
-    operator.run("git", "clone", "--quiet", collection_root().as_uri(), "source")
     operator.run("ansible-galaxy", "collection", "build", "source")
     archive = next(operator.home.glob("trivet-commerce-*.tar.gz"))
     operator.run("ansible-galaxy", "collection", "install", "--offline", "--no-deps", "-p", "collections", str(archive))
