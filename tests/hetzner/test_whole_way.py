@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Provision a shop, upscale it and replace a machine under load, then destroy it: `bin/test hetzner`.
 
-The tests run in order. The API fails intermittently throughout, before or after a request takes effect.
+The tests run in order, as one piece: each further piece would provision and converge the shop again. The API fails
+intermittently throughout, before or after a request takes effect.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from typing import Any
 
 import pytest
 
-from tests.hetzner.api import TOKEN, Call, Fault
+from tests.hetzner.api import CALLS_AN_HOUR, TOKEN, Call, Fault
 from tests.hetzner.conftest import Operator
 from trivet.containers.shell import run
 from trivet.machines.lab.search_packages import SEARCH_DIRECTORY
@@ -61,7 +62,6 @@ def assert_brick_on_volume(operator: Operator, node: str) -> None:
     assert on(operator, node, "findmnt --noheadings --output FSTYPE --target /srv/glusterfs/shared/brick") == "ext4"
 
 
-@pytest.mark.every_piece
 def test_ctrl_c_leaves_a_resumable_inventory(operator: Operator) -> None:
     shop = f"--shop demo --domain shop.example --search-packages {SEARCH_DIRECTORY}"
     place = f"--location fsn1 --network {operator.ground.private.subnet} --volume-gb 10"
@@ -80,10 +80,15 @@ def test_ctrl_c_leaves_a_resumable_inventory(operator: Operator) -> None:
     settings.write_text(re.sub("trivet_hetzner_server_types: .*", FOR_A_SMALL_MACHINE, settings.read_text()))
 
 
-@pytest.mark.every_piece
 def test_second_run_completes_the_shop(operator: Operator) -> None:
+    def lift_rate_limit(call: Call) -> None:
+        if call.status == 429:
+            operator.api.calls_left = CALLS_AN_HOUR
+
     operator.api.calls_left = -5
+    operator.api.after_call = lift_rate_limit
     [address] = operator.run("init shop --provider hetzner --yes")[-1]["addresses"]
+    operator.api.after_call = lambda call: None
     assert {429, 500} < {call.status for call in operator.api.calls}
     names = operator.api.project.names()
     assert names["servers"] == names["volumes"] == names["primary_ips"] == NODES
@@ -121,13 +126,11 @@ def test_upscale_under_load_survives_a_hanging_resize(operator: Operator) -> Non
         assert_brick_on_volume(operator, node)
 
 
-@pytest.mark.piece(number=2)
 def test_replace_under_load_resumes_after_a_failed_detach(operator: Operator) -> None:
     project = operator.api.project
     await_health(operator)
     on(operator, "shop-1", "echo kept >/srv/shared/before-the-replacement")
     old = project.get("servers", "shop-2")
-    old_type = old["server_type"]["name"]
     project.sticking = True
     project.failing.add("detach_volume")
     # No injected fault may hide a failed detach action.
@@ -141,23 +144,23 @@ def test_replace_under_load_resumes_after_a_failed_detach(operator: Operator) ->
     project.sticking = False
     new = project.get("servers", "shop-2")
     assert new["id"] != old["id"] and new["public_net"]["ipv4"] == old["public_net"]["ipv4"]
-    assert new["server_type"]["name"] == old_type, "the upscale must have recorded the new size"
+    assert new["server_type"]["name"] == "larger", "the upscale must have recorded the new size"
     assert_brick_on_volume(operator, "shop-2")
     assert on(operator, "shop-2", "cat /srv/glusterfs/shared/brick/before-the-replacement") == "kept"
     assert (443, new["private_net"][0]["ip"]) in operator.ground.healthy_targets()
 
 
-@pytest.mark.piece(number=3)
 def test_web_node_scales_out_and_in(operator: Operator) -> None:
     await_health(operator)
     before = operator.api.project.names()
     assert_no_request_failed("scale-out", operator.run(f"web scale-out shop --web 1 --size 6 --yes {PROBE}"))
     assert len(operator.api.project.names()["servers"]) == 4
     operator.run("web scale-in shop --web 1 --yes")
+    # Actions finish only on a request. If the response to the deletion was lost, none has waited for it.
+    operator.api.project.tick()
     assert operator.api.project.names() == before
 
 
-@pytest.mark.every_piece
 def test_destroy_leaves_no_resources(operator: Operator) -> None:
     assert len(operator.run("destroy shop --plan")[0]["things"]) == 14
     operator.run("destroy shop --confirm shop")
