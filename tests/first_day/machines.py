@@ -22,8 +22,10 @@ echo 'echo "Welcome to $(hostname)"' | cat - /etc/skel/.bashrc >/home/{LOGIN}/.b
 printf 'PermitRootLogin no\\nPort 22\\nPort {PORT}\\n' >/etc/ssh/sshd_config.d/10-cloud.conf
 mkdir -p /etc/apt/mirrors
 echo http://deb.debian.org/debian >/etc/apt/mirrors/debian.list
-printf 'Types: deb\\nURIs: mirror+file:///etc/apt/mirrors/debian.list\\nSuites: %s\\nComponents: main\\n' \\
-  $VERSION_CODENAME >/etc/apt/sources.list.d/debian.sources
+echo http://deb.debian.org/debian-security >/etc/apt/mirrors/debian-security.list
+printf 'Types: deb\\nURIs: mirror+file:///etc/apt/mirrors/%s.list\\nSuites: %s\\nComponents: main\\n\\n' \\
+  debian "$VERSION_CODENAME $VERSION_CODENAME-updates" debian-security "$VERSION_CODENAME-security" \\
+  >/etc/apt/sources.list.d/debian.sources
 : >/etc/apt/sources.list
 systemctl restart ssh
 """
@@ -31,7 +33,7 @@ systemctl restart ssh
 
 def run(*words: str, given: str = "") -> str:
     """Run a command, require success, and return its output."""
-    result = subprocess.run(words, input=given, capture_output=True, text=True, timeout=900)
+    result = subprocess.run(words, input=given, capture_output=True, text=True, timeout=1800)
     assert result.returncode == 0, f"{words}: {result.stdout}{result.stderr}"
     return result.stdout
 

@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 
 from tests.first_day.machines import LOGIN, PORT, configuration_of_ssh, make_fresh, run
+from tests.labs import wait_until_healthy
 from trivet.machines.lab import LabState
 from trivet.paths import shop_directory
 
@@ -99,6 +100,7 @@ def test_doctor_finds_no_blocking_problem(inventory: Path) -> None:
 
 def test_converge_creates_a_healthy_cluster(inventory: Path) -> None:
     run("trivet", "converge", str(inventory))
+    wait_until_healthy(str(inventory))
     assert json.loads(run("trivet", "status", str(inventory), "--json"))["state"] == "healthy"
 
 
