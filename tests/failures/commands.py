@@ -10,7 +10,7 @@ import signal
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from trivet.api import Environment, measured
@@ -122,13 +122,12 @@ def record(what: str, report: ProbeReport) -> None:
     save_results(ResultKind.BROKEN_CHANGE, {"what": what, **summarize_probe(report)})
 
 
+def describe_failures(report: ProbeReport) -> str:
+    """Return the failed requests as text. pytest truncates an assertion message of any other type."""
+    return "\n".join(map(str, [report.total.failures_by_kind, *report.failures]))
+
+
 def sizes(env: str) -> set[tuple[int, int]]:
     """Return the CPUs and MiB of the lab's nodes, excluding grid machines."""
     nodes = json.loads(trivet("lab", "status", env, "--json").stdout)["nodes"]
     return {(node["cpus"], node["memory_mib"]) for node in nodes if not node["name"].startswith(f"{env}-grid")}
-
-
-def children(words: Sequence[str]) -> list[str]:
-    """Return the local processes whose command line contains all the words."""
-    listed = subprocess.run(["ps", "-eo", "args"], capture_output=True, text=True, check=True).stdout
-    return [line for line in listed.splitlines() if all(word in line for word in words)]

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.failures.commands import healthy
 from tests.labs import converged, wait_until_healthy
 from trivet.api import Environment
 from trivet.machines.lab import LabState
@@ -21,8 +22,10 @@ def lab() -> LabState:
 
 
 @pytest.fixture
-def environment(lab: LabState) -> Environment:
+def environment(lab: LabState, request: pytest.FixtureRequest) -> Environment:
     """The environment, once it is healthy."""
+    if request.session.testsfailed and not healthy(lab.name):
+        pytest.skip("a failed test has left the lab unhealthy")
     wait_until_healthy(lab.name)
     return Environment.load(lab.name)
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.failures.commands import Run, healthy, measure, record
+from tests.failures.commands import Run, describe_failures, healthy, measure, record
 from tests.failures.projects import change_page, change_schema, leaves_nothing, serving
 from trivet.api import Environment
 from trivet.machines.lab import LabState
@@ -20,20 +20,16 @@ RESUMED_IN = ("hook", "warm", "record", "switch", "retire")
 HELD_IN = ("hold", *RESUMED_IN)
 
 
-@pytest.mark.parametrize(
-    "held",
-    [
-        pytest.param(False, id="nobody-waits", marks=pytest.mark.piece(number=7)),
-        pytest.param(True, id="requests-wait", marks=pytest.mark.piece(number=8)),
-    ],
-)
+@pytest.mark.piece(number=7)
+@pytest.mark.parametrize("held", [False, True], ids=["nobody-waits", "requests-wait"])
 def test_killed_deploy_is_resumed_or_undone(environment: Environment, lab: LabState, shop: Path, held: bool) -> None:
     change_page(shop, f"first {time.time()}")
     first = Run("deploy", lab.name, str(shop), "--yes")
     assert first.ended() == 0, first.error
 
     def work() -> None:
-        for step in (*UNDONE_IN, *(HELD_IN if held else RESUMED_IN)):
+        # The hold is decided after the steps of UNDONE_IN, so they are the same in both cases.
+        for step in HELD_IN if held else (*UNDONE_IN, *RESUMED_IN):
             before = serving(lab)
             change_page(shop, f"{step} {time.time()}")
             if held:
@@ -53,6 +49,6 @@ def test_killed_deploy_is_resumed_or_undone(environment: Environment, lab: LabSt
     # Held requests keep waiting until the deploy is resumed.
     report = measure(environment, work, DEPLOY_TIMEOUT_SECONDS)
     record(f"runner of a deploy killed in every step{', requests wait' if held else ''}", report)
-    assert report.total.failures == 0, report.failures
+    assert report.total.failures == 0, describe_failures(report)
     assert report.orders is not None and report.orders.found == report.orders.acknowledged > 0
     assert healthy(lab.name)

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.failures.commands import Run, healthy, incus, measure, on, record, sizes
+from tests.failures.commands import Run, describe_failures, healthy, incus, measure, on, record, sizes
 from trivet.api import Environment
 from trivet.chaos.injector import LabFaultInjector
 from trivet.machines.lab import LabState
@@ -27,7 +27,7 @@ HEALTHY_SECONDS = 300
 def check(report: ProbeReport, lab: LabState, size: str, scenario: str) -> None:
     """Check the end of a scenario in which two nodes stayed up."""
     record(scenario, report)
-    assert report.total.failures == 0, report.failures
+    assert report.total.failures == 0, describe_failures(report)
     check_end(report, lab, size)
 
 
@@ -74,12 +74,12 @@ def test_resumes_after_machine_provider_and_service_failures(
     def does_not_boot(run: Run) -> None:
         node = run.until("step begins", step="stop")["node"]
         incus("config", "set", node, "raw.lxc=lxc.mount.entry = /nonexistent mnt none bind 0 0")
-        halted(run, node, "resize")
+        halted(run, f"{node}: resize: ")
         incus("config", "unset", node, "raw.lxc")
 
     def fails_half_way(run: Run) -> None:
         node = run.until("step begins", step="hand over")["node"]
-        halted(run, node, "resize", "quota exceeded")
+        halted(run, f"{node}: resize: ", "quota exceeded")
 
     def does_not_come_back(run: Run) -> None:
         node = run.until("step begins", step="drain")["node"]
@@ -129,8 +129,10 @@ def test_survives_a_state_transfer_a_full_disk_and_a_network_loss(
         transfers.append(on(node, "journalctl -b --no-pager"))
 
     def has_no_room(run: Run) -> None:
-        node = run.until("step begins", step="start")["node"]
+        # Set the limit early: it rescans the storage pool, which can take longer than the start step.
+        node = run.until("step begins", step="stop")["node"]
         LabFaultInjector(lab, SettingValues()).limit_disk(node, ROOM_MIB)
+        run.until("step begins", node=node, step="start")
         assert "quota exceeded" in on(node, "dd if=/dev/zero of=/ballast bs=1M count=4096 2>&1; true")
         halted(run, node, "start", "quota exceeded")
         LabFaultInjector(lab, SettingValues()).limit_disk(node, None)

@@ -6,12 +6,14 @@ Like Magento's consumers, each one holds a database lock for as long as it runs.
 
 from __future__ import annotations
 
+import json
+import time
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from tests.failures.commands import Run, healthy, measure, on, record, trivet
+from tests.failures.commands import Run, describe_failures, healthy, measure, on, record, trivet
 from trivet.api import Environment
 from trivet.machines.lab import LabState
 from trivet.paths import shop_directory
@@ -35,24 +37,26 @@ def with_consumers(shop: Path) -> None:
 def test_consumers_do_not_delay_a_rollout(environment: Environment, lab: LabState, shop: Path) -> None:
     with_consumers(shop)
     trivet("deploy", lab.name, str(shop), "--yes")
-    restarted = [node.name for node in lab.nodes]
+    # The writer has the locks of all consumers, and runs consumers like any other node.
+    writer = json.loads(on(lab.nodes[0].name, "trivet-agent proxy states"))["writer"]
+    began = int(time.time())
     events: list[dict[str, Any]] = []
 
     def work() -> None:
-        run = Run("node", "restart", lab.name, *(f"--node={name}" for name in restarted), "--yes")
+        run = Run("node", "restart", lab.name, "--node", writer, "--yes")
         assert run.ended(1800) == 0, run.error
         events.extend(run.events)
 
     report = measure(environment, work)
-    record(f"restart of {len(restarted)} nodes with {CONSUMERS} consumers each", report)
-    assert report.total.failures == 0, report.failures
+    record(f"restart of the writer, with {CONSUMERS} consumers on each node", report)
+    assert report.total.failures == 0, describe_failures(report)
     assert report.orders is not None and report.orders.found == report.orders.acknowledged > 0
     stopped = [event["node"] for event in events if event["event"] == "step ends" and event["step"] == "stop"]
-    assert sorted(stopped) == restarted
+    assert stopped == [writer]
     assert any("release their database locks" in event.get("text", "") for event in events)
     for node in lab.nodes:
         units = on(node.name, "systemctl list-units --plain --no-legend 'trivet-worker@*'")
         assert len(units.splitlines()) == CONSUMERS, units
         # systemd logs this when it gives up waiting for a unit to stop.
-        assert "timed out" not in on(node.name, "journalctl _PID=1 --output=cat")
+        assert "timed out" not in on(node.name, f"journalctl _PID=1 --output=cat --since=@{began}")
     assert healthy(lab.name)

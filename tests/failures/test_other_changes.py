@@ -4,19 +4,28 @@
 from __future__ import annotations
 
 import json
+import time
+from collections import Counter
 
-from tests.failures.commands import Run, healthy, incus, measure, on, record
+import pytest
+
+from tests.failures.commands import Run, describe_failures, healthy, incus, measure, on, record, trivet
 from trivet.api import Environment
 from trivet.machines.lab import LabState
+from trivet.node.common.wait import wait_until
+from trivet.paths import shop_directory
 from trivet.probe import ProbeReport
 
 PACKAGE = "trivet-failures-example"
 REPOSITORY = "/srv/trivet-failures"
+FIRST_CRON_SECONDS = 180.0
+MISSED_AT_MOST = 2
+"""Minutes without a cron run when the node that runs the crons dies."""
 
 
 def check(report: ProbeReport, lab: LabState, scenario: str) -> None:
     record(scenario, report)
-    assert report.total.failures == 0, report.failures
+    assert report.total.failures == 0, describe_failures(report)
     assert report.orders.verified and report.orders.found == report.orders.acknowledged > 0
     assert healthy(lab.name)
 
@@ -46,6 +55,14 @@ def installed(node: str) -> str:
     return on(node, f"dpkg-query -W -f '${{Version}}' {PACKAGE}")
 
 
+def cron_runs(node: str, since: int) -> list[tuple[int, str]]:
+    """Return the minute since the epoch and the node of each run of the shop's cron, from the minute ``since`` on."""
+    query = "SELECT TIMESTAMPDIFF(MINUTE, '1970-01-01 00:00:00', ran_at), node FROM store_cron_run"
+    rows = [line.split("\t") for line in on(node, f'mariadb -N -B store -e "{query}"').splitlines()]
+    return [(int(minute), name) for minute, name in rows if int(minute) >= since]
+
+
+@pytest.mark.piece(number=6)
 def test_packages_are_upgraded_while_the_node_is_drained(environment: Environment, lab: LabState) -> None:
     node = lab.nodes[0].name
     publish(node, "1.0")
@@ -64,8 +81,11 @@ def test_packages_are_upgraded_while_the_node_is_drained(environment: Environmen
         on(node, f"apt-get purge -y -q {PACKAGE}; rm -rf {REPOSITORY} /etc/apt/sources.list.d/trivet-failures.list")
 
 
-def test_replaces_a_dead_machine(environment: Environment, lab: LabState) -> None:
-    node = lab.nodes[0].name
+def test_replaces_a_dead_machine_and_another_runs_its_crons(environment: Environment, lab: LabState) -> None:
+    trivet("deploy", lab.name, str(shop_directory()), "--yes")
+    began = int(time.time()) // 60 + 1
+    assert wait_until(lambda: bool(cron_runs(lab.nodes[0].name, began)), FIRST_CRON_SECONDS, 3.0), "no cron has run"
+    node = on(lab.nodes[0].name, "cat /srv/shared/.trivet/cron-node").strip()
     on(node, "touch /root/of-the-old-machine")
     incus("stop", "--force", node)
 
@@ -78,3 +98,9 @@ def test_replaces_a_dead_machine(environment: Environment, lab: LabState) -> Non
     check(report, lab, "a dead machine replaced by a new one")
     drained = [item for item in json.loads(on(node, "trivet-agent flags list"))["flags"] if item["kind"] == "drain"]
     assert drained == []
+
+    minutes = range(began, int(time.time()) // 60)
+    runs = cron_runs(node, began)
+    assert max(Counter(minute for minute, _name in runs).values()) == 1, runs
+    assert len(set(minutes) - {minute for minute, _name in runs}) <= MISSED_AT_MOST, (minutes, runs)
+    assert len({name for _minute, name in runs}) == 2, runs

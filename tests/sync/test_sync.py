@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.failures.commands import healthy, on, record, trivet
+from tests.failures.commands import describe_failures, healthy, on, record, trivet
 from tests.labs import converged
 from trivet.api import Environment, measured
 from trivet.machines.lab import LabState
@@ -65,20 +65,28 @@ def database(lab: LabState, statement: str) -> str:
     return on(lab.nodes[0].name, f'mariadb --skip-column-names store -e "{statement}"').strip()
 
 
+def shop_log(lab: LabState) -> str:
+    """Return the end of the shop's log, which has the cause of each 5xx response."""
+    return on(lab.nodes[0].name, "find /srv/local -name store.log -exec tail --lines=40 {} +")
+
+
 def test_staging_gets_productions_orders_with_sanitized_addresses(
     production: LabState, staging: LabState, project: Path, tmp_path: Path
 ) -> None:
     # Staging continues with these IDs after the sync. They must be above those that it has already assigned.
     database(production, "ALTER TABLE store_order AUTO_INCREMENT = 1000000")
-    bought, _ = measured(Environment.load(production.name).description, RATE, lambda _heard: time.sleep(LOAD_SECONDS))
+    source = Environment.load(production.name).description
+    bought, _ = measured(source, RATE, lambda _heard: time.sleep(LOAD_SECONDS), before=1.0)
     assert bought.orders is not None and bought.orders.acknowledged > 0
     database(production, PERSONS)
     command = ("sync", staging.name, "--from", production.name, "--database", "--media", "--project", str(project))
-    # Staging is under load too. Its requests are held briefly.
+    # Staging is under load too.
     report, _ = measured(Environment.load(staging.name).description, RATE, lambda _heard: trivet(*command, "--yes"))
     record("Staging gets the data of production", report)
     # No request fails. Staging's own orders are replaced with its database.
-    assert set(report.total.failures_by_kind) <= {FailureKind.ORDER_LOST}, report.failures
+    assert set(report.total.failures_by_kind) <= {FailureKind.ORDER_LOST}, (
+        f"{describe_failures(report)}\n{shop_log(staging)}"
+    )
 
     orders = "SELECT COUNT(*) FROM store_order"
     assert int(database(staging, orders)) >= int(database(production, orders)) > 0
@@ -92,7 +100,7 @@ def test_staging_gets_productions_orders_with_sanitized_addresses(
 def test_address_without_a_rule_aborts_the_sync(production: LabState, staging: LabState, project: Path) -> None:
     before = database(staging, "SELECT COUNT(*) FROM person")
     database(production, "CREATE OR REPLACE TABLE guest AS SELECT 'somebody@secret.de' AS said")
-    with pytest.raises(AssertionError, match=r"guest"):
+    with pytest.raises(AssertionError, match=r"still contains e-mail addresses.*guest\.said"):
         trivet("sync", staging.name, "--from", production.name, "--project", str(project), "--yes")
     assert database(staging, "SELECT COUNT(*) FROM person") == before
     assert "guest" not in database(staging, "SHOW TABLES")
