@@ -17,19 +17,26 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from tests.failures.store import serving_store
+from tests.failures.commands import incus, on
+from tests.failures.store import back_up, serving_store
 from tests.labs import converged
 from tests.metrics.traffic import WITH_ALERTS
 from tests.push.clones import cloned
 from tests.solr.archive import archive
 from tests.templates.edge import until
-from trivet.containers.machine import install_packages
+from trivet.containers import instances
+from trivet.containers.machine import CACHE_DIRECTORY, install_packages
 from trivet.machines.lab import LabState
 
 NAME = "features"
 ZONE = "shop.example"
 STORE_PORT, DOWNLOAD_PORT, AUTHORITY_PORT = 8104, 8105, 8106
 ENABLED = ("acme", "backup", "cache", "dns", "edge", "mesh", "metrics", "rabbitmq", "solr")
+IMAGES = CACHE_DIRECTORY / "images"
+POSTPONE_VERIFICATION = r"""set -e
+mkdir -p /etc/systemd/system/trivet-verify@.timer.d
+printf '[Timer]\nOnBootSec=\nOnActiveSec=1d\n' >/etc/systemd/system/trivet-verify@.timer.d/lab.conf
+"""
 
 
 @contextmanager
@@ -39,6 +46,7 @@ def running() -> Iterator[LabState]:
     with ExitStack() as servers:
 
         def configure(lab: LabState) -> None:
+            prepare_grid_machine(f"{lab.name}-grid")
             servers.enter_context(serving_store(f"{lab.host_address}:{STORE_PORT}", lab.directory / "store"))
             settings = {
                 **{f"{feature}_enabled": True for feature in ENABLED if feature != "metrics"},
@@ -46,17 +54,36 @@ def running() -> Iterator[LabState]:
                 **servers.enter_context(serving_certificates(lab)),
                 "backup_repository": f"rest:http://{lab.host_address}:{STORE_PORT}/",
                 "dns_zone": ZONE,
+                # By default, the idle lab runs nine PHP requests a second, each with a database login.
+                "haproxy_health_check_interval_seconds": 3,
             }
             (lab.inventory / "group_vars/all/features.yml").write_text(json.dumps(settings))
             (lab.inventory / "group_vars/all/metrics.yml").write_text(WITH_ALERTS)
 
-        yield converged(NAME, "--grid", "--edges", "1", configure=configure, fill=push_the_shop)
+        yield converged(NAME, "--grid", "--edges", "1", configure=configure, fill=push_and_back_up)
 
 
-def push_the_shop(lab: LabState) -> None:
+def prepare_grid_machine(name: str) -> None:
+    """Keep the grid machine off the cores that it shares with the nodes.
+
+    It gets this machine's image cache, so that no piece builds an image again. It verifies no backups, which would
+    build an image and restore a database in the middle of a test.
+    """
+    if "images" in incus("config", "device", "list", name).split():
+        return
+    on(name, POSTPONE_VERIFICATION)
+    IMAGES.mkdir(parents=True, exist_ok=True)
+    instances.stop(name)
+    incus("config", "device", "add", name, "images", "disk", f"source={IMAGES}", f"path={IMAGES}")
+    instances.start(name)
+
+
+def push_and_back_up(lab: LabState) -> None:
     with tempfile.TemporaryDirectory() as folder:
         code, output = cloned(lab, Path(folder, "shop")).push()
     assert code == 0, output
+    # Otherwise the snapshot may interrupt the automatic first backup, which raises an alert.
+    back_up(lab)
 
 
 @contextmanager

@@ -72,6 +72,8 @@ def test_finds_a_slow_page_and_a_new_error(environment: Environment) -> None:
     ids = [get(environment, "/report", number)[2] for number in range(8)]
     assert get(environment, "/broken")[0] == 500
     eventually(lambda: [row["requests"] for row in metrics(environment, 900, "/report")["routes"]] == [8], 90)
+    # The slow query log is read independently of the counters.
+    eventually(lambda: trace(environment, ids[-1])["statements"], 60)
     assert max(metrics(environment, 900)["routes"], key=lambda row: row["p95_seconds"])["route"] == "/report"
     route_metrics = metrics(environment, 900, "/report")
     assert "findOrders" in max(route_metrics["profile"]["stacks"], key=route_metrics["profile"]["stacks"].get)

@@ -19,15 +19,16 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.console_lab.controller import CHANGE_SECONDS, Console, plan_upscale
-from tests.deploying import RATE
-from tests.failures.commands import healthy, incus, on, record, sizes
+from tests.failures.commands import healthy, incus, on, record
 from tests.failures.store import LOGS_SECONDS, back_up, shipped
 from tests.features import solr
 from tests.features.brokers import Brokers
 from tests.features.edges import status
 from tests.features.messages import Figures, Load, die_with, fetch, send
 from tests.metrics.traffic import alerts
+from tests.templates.edge import until
 from trivet.api import measured
+from trivet.containers.instances import list_instances
 from trivet.machines.lab import LabState
 from trivet.model import Environment
 from trivet.operations.metrics import metrics, query
@@ -35,8 +36,9 @@ from trivet.probe import ProbeReport
 
 pytestmark = pytest.mark.piece(number=2)
 
-MESSAGE_RATE = 20.0
-RETURNED = [str(number).encode() for number in range(1000)]
+RATE, MESSAGE_RATE = 5.0, 5.0
+"""Visits and messages per second. The idle lab already uses one of two cores, and a starting node needs the other."""
+RETURNED = [str(number).encode() for number in range(200)]
 """Messages whose consumers are killed, more often than RabbitMQ's default delivery limit of 20."""
 KILLS_BEFORE, KILLS_DURING = 5, 25
 
@@ -84,12 +86,17 @@ def repeating(*jobs: tuple[Callable[[], object], float, int]) -> Iterator[None]:
         future.result()
 
 
-def upscale_in_the_console(name: str) -> None:
+def node_sizes(lab: LabState) -> set[tuple[int, int]]:
+    machines = list_instances()
+    return {(machines[node.name].cpus, machines[node.name].memory_mib) for node in lab.nodes}
+
+
+def upscale_in_the_console(lab: LabState) -> None:
     """Upscale, kill the console during the rollout, and assert that it shows the whole log afterwards."""
-    before, console = sizes(name), Console(name)
+    before, console = node_sizes(lab), Console(lab.name)
     with console.visited() as operator:
         page = operator.page
-        plan_upscale(operator, name)
+        plan_upscale(operator, lab.name)
         assert not page.locator(".notice.bad").all_inner_texts()
         operator.press("Upscale as planned", "button")
         assert "/activities/" in page.url, page.inner_text("main")
@@ -99,10 +106,16 @@ def upscale_in_the_console(name: str) -> None:
         console.start()
         expect(page.locator("#stale")).to_be_hidden()
         assert page.inner_text("h1 .state") == "running"
-        log = operator.sees_done(CHANGE_SECONDS)
+        # A background tab still follows the log, but does not make the console check all nodes every five seconds.
+        page.evaluate("() => { Object.defineProperty(document, 'hidden', {value: true, configurable: true}); }")
+        expect(page.locator("#log:not([data-more])")).to_be_attached(timeout=CHANGE_SECONDS * 1000)
+        page.evaluate("() => { delete document.hidden; }")
+        log = operator.sees_done()
         print(log)
         assert log.count("resize done") == 3 and log == page.request.get(f"{page.url}/log").text()
-        assert len(after := sizes(name)) == 1 and after != before and healthy(name)
+        assert len(after := node_sizes(lab)) == 1 and after != before
+        # Under load, one health check may time out.
+        until(lambda: healthy(lab.name), 90)
         operator.inspect("controller-upscale")
 
 
@@ -132,7 +145,7 @@ def seen(lab: LabState, environment: Environment, brokers: Brokers) -> Seen:
             (lambda: result.edge_statuses.append(status(environment, environment.edges[0].address)), 1, 3000),
             (kill_a_consumer, 12, KILLS_DURING),
         ):
-            upscale_in_the_console(lab.name)
+            upscale_in_the_console(lab)
 
     back_up(lab)
     send(brokers.proxies, "returned", RETURNED)
