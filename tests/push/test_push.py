@@ -22,7 +22,29 @@ def changed(clone: Clone, text: str) -> str:
     return clone.commit()
 
 
-def test_push_is_live_on_every_node_when_it_ends(clone: Clone) -> None:
+def read_until(push: subprocess.Popen[str], words: str) -> str:
+    """Return the next line of a running push that contains these words."""
+    assert push.stdout is not None
+    output = ""
+    for line in push.stdout:
+        if words in line:
+            return line
+        output += line
+    raise AssertionError(f"the push ended without {words!r}:\n{output}")
+
+
+def test_empty_commit_redeploys_without_a_build(clone: Clone) -> None:
+    commit = clone.commit("--allow-empty")
+    code, output = clone.push()
+    assert code == 0, output
+    assert "Reusing existing build for this tree ID" in output
+    assert "Executing deploy hook" in output
+    assert clone.there() == commit
+
+
+def test_push_is_live_on_every_node_and_the_controller_redeploys_it(
+    clone: Clone, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     text = f"live {time.time()}"
     commit = changed(clone, text)
     code, output = clone.push()
@@ -43,20 +65,6 @@ def test_push_is_live_on_every_node_when_it_ends(clone: Clone) -> None:
     ]
     places = [output.index(words) for words in order]
     assert places == sorted(places), output
-
-
-def test_empty_commit_redeploys_without_a_build(clone: Clone) -> None:
-    commit = clone.commit("--allow-empty")
-    code, output = clone.push()
-    assert code == 0, output
-    assert "Reusing existing build for this tree ID" in output
-    assert "Executing deploy hook" in output
-    assert clone.there() == commit
-
-
-def test_controller_redeploys_a_pushed_release(clone: Clone, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    changed(clone, text := f"pushed {time.time()}")
-    assert clone.push()[0] == 0
     monkeypatch.setenv("TRIVET_RELEASES", str(tmp_path / "releases"))
     assert "Fetching store-" in trivet("redeploy", clone.lab.name, "--yes").stderr
     assert shown(clone) == {text}
@@ -115,7 +123,7 @@ def test_concurrent_pushes_are_serialized(clone: Clone) -> None:
     first = changed(clone, "first")
     changed(other, "second")
     begun = clone.begin()
-    time.sleep(4)
+    read_until(begun, "Building application")
     code, output = other.push()
     begun.communicate(timeout=900)
     assert begun.returncode == 0
@@ -128,12 +136,15 @@ def test_concurrent_pushes_are_serialized(clone: Clone) -> None:
 
 def test_push_waits_for_another_change(clone: Clone) -> None:
     commit = changed(clone, "waited")
-    change = subprocess.Popen(["trivet", "lock", "run", clone.lab.name, "--", "sleep", "30"])
-    time.sleep(10)
-    code, output = clone.push()
-    assert change.wait(timeout=60) == 0
-    assert code == 0, output
-    assert "Waiting for " in output and "(running sleep)" in output
+    # The program holds the lease until its input is closed, at the end of the block.
+    command = ["trivet", "lock", "run", clone.lab.name, "--", "sh", "-c", "echo started; cat"]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as change:
+        assert change.stdout is not None and change.stdout.readline() == "started\n"
+        push = clone.begin()
+        assert "(running sh)" in read_until(push, "Waiting for ")
+    assert change.returncode == 0
+    output = push.communicate(timeout=900)[0]
+    assert push.returncode == 0, output
     assert clone.there() == commit
 
 
@@ -147,14 +158,12 @@ def test_push_is_cancelled_during_the_build(clone: Clone) -> None:
     )
     clone.commit()
     push = clone.begin()
-    assert push.stdout is not None
-    while "Executing build hook" not in push.stdout.readline():
-        assert push.poll() is None
+    read_until(push, "Executing build hook")
     os.killpg(push.pid, signal.SIGKILL)
     push.wait()
     deadline = time.monotonic() + 60
     grid = f"{clone.lab.name}-grid"
-    while "running" in incus("exec", grid, "--", "trivet", "activity", "list", "--json"):
+    while '"state": "running"' in incus("exec", grid, "--", "trivet", "activity", "list", "--json"):
         assert time.monotonic() < deadline
         time.sleep(1)
     assert clone.there() == before
@@ -197,6 +206,7 @@ def test_git_account_cannot_read_secrets(clone: Clone) -> None:
 
 def test_oversized_push_fails_with_a_clear_error(clone: Clone) -> None:
     before = clone.there()
+    clone.git("config", "core.compression", "0")
     with (clone.folder / "large").open("wb") as stream:
         for _ in range(530):
             stream.write(os.urandom(2**20))

@@ -17,9 +17,16 @@ from trivet.machines.lab import LabState
 pytestmark = pytest.mark.piece(number=2)
 
 
-@pytest.fixture
-def desk(integrated: LabState, tmp_path: Path) -> Iterator[Desk]:
-    developer = Desk(cloned(integrated, tmp_path / "shop"))
+@pytest.fixture(scope="module")
+def desk(integrated: LabState, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Desk]:
+    """A developer who has pushed the branch ``main``."""
+    developer = Desk(clone := cloned(integrated, tmp_path_factory.mktemp("workflow") / "shop"))
+    # Start from production's commit: Git does not merge unrelated histories.
+    clone.git("fetch", "--quiet", f"git@{clone.address}:shop.git", "production")
+    clone.git("checkout", "--quiet", "--force", "-B", "main", "FETCH_HEAD")
+    changed(developer, "first")
+    code, output = clone.push("main")
+    assert code == 0, output
     yield developer
     for branch in ("feature/x", "main"):
         developer.asks("environment", "delete", branch)
@@ -28,12 +35,6 @@ def desk(integrated: LabState, tmp_path: Path) -> Iterator[Desk]:
 
 def test_change_is_merged_from_a_branch_to_production(desk: Desk) -> None:
     clone = desk.clone
-    # Start from production's commit: Git does not merge unrelated histories.
-    clone.git("fetch", "--quiet", f"git@{clone.address}:shop.git", "production")
-    clone.git("checkout", "--quiet", "--force", "-B", "main", "FETCH_HEAD")
-    changed(desk, "first")
-    code, output = clone.push("main")
-    assert code == 0, output
     assert desk.page("main") == (200, "first")
     code, output = desk.asks("branch", "feature/x", "main")
     assert code == 0, output
@@ -56,9 +57,6 @@ def test_change_is_merged_from_a_branch_to_production(desk: Desk) -> None:
 
 def test_ssh_into_an_application_needs_no_shell_on_the_grid_machine(desk: Desk, tmp_path: Path) -> None:
     clone = desk.clone
-    clone.git("checkout", "--quiet", "-b", "main")
-    changed(desk, "first")
-    assert clone.push("main")[0] == 0
     assert desk.asks("ssh", "main", "printenv MAGENTO_CLOUD_BRANCH; id -un | tr a-z A-Z") == (0, "main\nAPP\n")
     assert desk.asks("ssh", "main", "cat", stdin="through\n") == (0, "through\n")
     assert desk.asks("ssh", "main", "exit 7")[0] == 7
@@ -76,9 +74,6 @@ def test_ssh_into_an_application_needs_no_shell_on_the_grid_machine(desk: Desk, 
 
 def test_viewer_can_list_but_not_change(desk: Desk) -> None:
     clone = desk.clone
-    clone.git("checkout", "--quiet", "-b", "main")
-    changed(desk, "first")
-    assert clone.push("main")[0] == 0
     viewer = "viewer_ed25519"
     assert "main" in desk.asks("environment", "list", key=viewer)[1]
     for words in (("ssh", "main"), ("environment", "delete", "main"), ("db", "dump", "main"), ("branch", "y", "main")):
