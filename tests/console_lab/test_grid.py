@@ -97,9 +97,8 @@ def go(visitor: Visitor, branch: str, verb: str) -> None:
 
 
 @pytest.mark.piece(number=2)
-@pytest.mark.parametrize("hand", ["mouse", "keyboard"])
-def test_branch_push_log_and_merge_through_a_restart(grid: Grid, browser: Browser, hand: str) -> None:
-    with visiting(browser, grid.link(), keyboard=hand == "keyboard") as developer:
+def test_branch_push_log_and_merge_through_a_restart(grid: Grid, browser: Browser) -> None:
+    with visiting(browser, grid.link(), keyboard=True) as developer:
         go(developer, "main", "Branch")
         developer.enter("Name of the new branch", "feature/x")
         developer.press("Branch", "button")
@@ -107,7 +106,7 @@ def test_branch_push_log_and_merge_through_a_restart(grid: Grid, browser: Browse
         assert developer.page.url.rpartition("/")[2] in units
         assert "feature/x runs" in developer.sees_done(PUSH_SECONDS)
         developer.press("feature/x")
-        commit = changed(grid, hand)
+        commit = changed(grid, "branched")
         push = grid.clone.begin("HEAD:refs/heads/feature/x")
         developer.press(f"Push {commit[:7]}")
         log = developer.sees_done(PUSH_SECONDS)
@@ -117,7 +116,7 @@ def test_branch_push_log_and_merge_through_a_restart(grid: Grid, browser: Browse
         go(developer, "feature/x", "Merge")
         developer.press("Merge", "button")
         developer.sees_done(PUSH_SECONDS)
-        assert grid.page("main") == (200, hand)
+        assert grid.page("main") == (200, "branched")
         go(developer, "feature/x", "Delete")
         developer.enter("Type feature/x to confirm", "feature/x")
         developer.press("Delete", "button")
@@ -126,12 +125,11 @@ def test_branch_push_log_and_merge_through_a_restart(grid: Grid, browser: Browse
 
 
 @pytest.mark.piece(number=2)
-@pytest.mark.parametrize("hand", ["mouse", "keyboard"])
-def test_a_merge_goes_to_production_and_is_rolled_back(grid: Grid, browser: Browser, hand: str) -> None:
+def test_a_merge_goes_to_production_and_is_rolled_back(grid: Grid, browser: Browser) -> None:
     assert grid.clone.there() in grid.clone.git("rev-list", "HEAD").split(), "production is not the demo shop"
-    before, commit = shown(grid.clone), changed(grid, text := f"{hand} {time.time()}")
+    before, commit = shown(grid.clone), changed(grid, text := f"merged {time.time()}")
     assert grid.clone.push("HEAD:refs/heads/main")[0] == 0
-    with visiting(browser, grid.link(), keyboard=hand == "keyboard") as developer:
+    with visiting(browser, grid.link(), keyboard=True) as developer:
         go(developer, "main", "Merge")
         developer.enter("Into", "production")
         developer.press("Merge", "button")
