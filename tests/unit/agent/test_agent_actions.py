@@ -24,7 +24,7 @@ from trivet.node.common.symptom import KILL, START, RepairAction
 from trivet.node.health.config import Member, NodeConfig
 from trivet.node.health.external import Deadline
 from trivet.node.health.facts import Flag
-from trivet.node.services.database.repair import BOOTSTRAP, SETTLE
+from trivet.node.services.database.repair import BOOTSTRAP, KILL_IF_HUNG, SETTLE
 from trivet.node.services.files import collect as files
 from trivet.node.services.files import liveness as files_pulse
 from trivet.node.services.files import repair as files_repair
@@ -80,6 +80,7 @@ def test_every_repair_action_is_implemented() -> None:
         RESYNC,
         SETTLE,
         BOOTSTRAP,
+        KILL_IF_HUNG,
     }
 
 

@@ -4,10 +4,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
-from trivet.node.common.command import run_transient
+from trivet.node.common.command import ProgramFailed, run_command, run_transient
+from trivet.node.common.errors import AgentError
 from trivet.node.common.repair import Repair, UpServers
 from trivet.node.common.symptom import (
     DOWN_CHECKS,
@@ -23,9 +25,11 @@ from trivet.node.common.symptom import (
 from trivet.node.health.config import MARIADB_DIRECTORY, NodeConfig
 from trivet.node.health.facts import NodeFacts
 from trivet.node.services.database.clients import describe_client
+from trivet.node.services.database.collect import UNIT
 from trivet.node.services.database.command import START_SECONDS, STOP_SECONDS
 from trivet.node.services.database.election import Election, Outcome, can_auto_recover, elect
 from trivet.node.services.database.facts import DatabaseFacts
+from trivet.node.services.database.server import CLIENT
 from trivet.node.services.proxy.facts import WRITER_BACKEND, ProxiesFacts
 
 PC_RECOVERY_CHECKS = 12
@@ -40,6 +44,9 @@ SETTLE = "settle"
 """Stop a MariaDB that has no primary component and recover its position."""
 BOOTSTRAP = "bootstrap"
 """Bootstrap the primary component on this node."""
+KILL_IF_HUNG = "kill-if-hung"
+"""Kill and restart MariaDB, unless it responds within ``CONFIRM_SECONDS``."""
+CONFIRM_SECONDS = 30.0
 
 
 def serves_database(facts: NodeFacts) -> bool:
@@ -56,7 +63,9 @@ def symptoms(view: View) -> Iterator[Symptom]:
         return
     yield from _huge_transactions(view)
     yield from stopped(view, "database", ("mariadb",))
-    yield from hung(view, "database", ("mariadb",), database.error, serves_database)
+    for symptom in hung(view, "database", ("mariadb",), database.error, serves_database):
+        # An overloaded server times out too. Killing the only one would turn a slow shop into an outage.
+        yield symptom if len(view.config.members) > 1 else replace(symptom, remedy=RepairAction(KILL_IF_HUNG))
     if view.state("mariadb") == "active" and database.error is None and database.wsrep and _is_out_of_sync(database):
         yield Symptom(
             service="database",
@@ -155,6 +164,18 @@ def _bootstrap(arguments: Sequence[str], _config: NodeConfig, _data: Mapping[str
     return f"formed the primary component from {arguments[0]}"
 
 
+def _kill_if_hung(_arguments: Sequence[str], _config: NodeConfig, _data: Mapping[str, Any]) -> str:
+    with suppress(AgentError):
+        # An error, such as too many connections, is a response too.
+        with suppress(ProgramFailed):
+            run_command([*CLIENT, "--execute=SELECT 1"], CONFIRM_SECONDS)
+        return "did not restart MariaDB: it is slow, but responds"
+    with suppress(ProgramFailed):
+        run_command(["systemctl", "kill", "--signal=SIGKILL", UNIT], CONFIRM_SECONDS)
+    run_command(["systemctl", "restart", "--no-block", UNIT], CONFIRM_SECONDS)
+    return f"killed and restarted MariaDB, which did not respond within {CONFIRM_SECONDS:.0f} s"
+
+
 def _down_backends(config: NodeConfig, up: UpServers) -> tuple[str, ...]:
     return up.misses(config.name, WRITER_BACKEND)
 
@@ -173,7 +194,7 @@ def _crash_loop_advice(view: View, unit: str) -> str:
 
 REPAIR = Repair(
     symptoms=symptoms,
-    acts={SETTLE: _settle, BOOTSTRAP: _bootstrap},
+    acts={SETTLE: _settle, BOOTSTRAP: _bootstrap, KILL_IF_HUNG: _kill_if_hung},
     unserved=_down_backends,
     waits_for_others=_is_waiting_for_peers,
     advice_after_falls=_crash_loop_advice,

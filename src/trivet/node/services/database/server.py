@@ -8,6 +8,16 @@ import re
 from trivet.node.health.config import MARIADB_SOCKET
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning, run
 
+CLIENT = (
+    "mariadb",
+    # Skip the node's option files: their [client] section may point at the proxy.
+    "--defaults-file=/dev/null",
+    "--user=root",
+    f"--socket={MARIADB_SOCKET}",
+    # MariaDB 11 uses TLS even on its socket, which triples the client's run time.
+    "--skip-ssl",
+    *("--batch", "--raw", "--skip-column-names"),
+)
 _NO_SERVER = re.compile(r"ERROR 2002 \(HY000\).*\((2|111)\)")
 """The client's error when the socket does not exist (2) or refuses the connection (111)."""
 
@@ -22,24 +32,8 @@ def run_sql(statements: str, deadline: Deadline, *, ignore_errors: bool = False)
         NotRunning: nothing listens on the socket.
         NoAnswer: the query timed out or a statement failed.
     """
-    output = run(
-        [
-            "mariadb",
-            # Skip the node's option files: their [client] section may point at the proxy.
-            "--defaults-file=/dev/null",
-            "--user=root",
-            f"--socket={MARIADB_SOCKET}",
-            # MariaDB 11 uses TLS even on its socket, which triples the client's run time.
-            "--skip-ssl",
-            "--connect-timeout=2",
-            "--batch",
-            "--raw",
-            "--skip-column-names",
-            *(["--force"] if ignore_errors else []),
-            f"--execute={statements}",
-        ],
-        deadline,
-    )
+    force = ["--force"] if ignore_errors else []
+    output = run([*CLIENT, "--connect-timeout=2", *force, f"--execute={statements}"], deadline)
     statement_failed = " at line " in output.complaint
     if output.code != 0 and not (ignore_errors and statement_failed):
         error_type = NotRunning if _NO_SERVER.search(output.complaint) else NoAnswer
