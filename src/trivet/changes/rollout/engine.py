@@ -66,7 +66,9 @@ class Planner:
 
     def plan(self, change: Change, recent: bool = False) -> Plan:
         """Return the plan and its failed preconditions. With ``recent``, the last health check may be reused."""
-        view = wait_until_settled(self._cluster, recent=recent)
+        history = list_changes(self._cluster.journals)
+        # An unfinished rollout is refused whatever the health, so do not wait for its node to return.
+        view = wait_until_settled(self._cluster, enough=lambda _view: bool(_unfinished(history)), recent=recent)
         actual_size = self._actual_size(view) if change.kind is Kind.RESIZE else None
         warnings = list(self._cluster.table_warnings())
         if actual_size:
@@ -75,7 +77,6 @@ class Planner:
                 f"{self._environment.size}: a rollback would restore size {actual_size}"
             )
             change = replace(change, size_before=actual_size)
-        history = list_changes(self._cluster.journals)
         refusals = list(self._refusals(change, view, history))
         if change.kind is Kind.UPGRADE:
             upgrade_issues = list(check_upgrade(self._environment, change.release, view.releases, view.php_packages))
@@ -110,8 +111,7 @@ class Planner:
 
     def _refusals(self, change: Change, view: ClusterState, history: list[dict[str, Any]]) -> Iterator[Refusal]:
         environment, label = self._environment, self._environment.label
-        # Unfinished scaling does not block a rollout by itself: replacing a node must remain possible.
-        if unfinished := [item for item in history if item["state"] in OPEN_STATES and is_rolling(item["change"])]:
+        if unfinished := _unfinished(history):
             yield Refusal(
                 describe_unfinished(unfinished[0]),
                 f"trivet rollout status {label}; then resume or abort, or roll a resize back",
@@ -149,6 +149,11 @@ class Planner:
                     yield Refusal(
                         f"size {change.size} allows {limit_mib} MiB for sessions, but they use {used} MiB on {name}"
                     )
+
+
+def _unfinished(history: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Return the unfinished rollouts. Unfinished scaling does not count: replacing a node must remain possible."""
+    return [item for item in history if item["state"] in OPEN_STATES and is_rolling(item["change"])]
 
 
 def check_input(cluster: Cluster, change: Change) -> None:
