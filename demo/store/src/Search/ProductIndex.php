@@ -30,7 +30,7 @@ final class ProductIndex
     /** @return list<string> SKUs, best first */
     public function search(string $text, int $limit = 24): array
     {
-        $answer = $this->client->request('POST', '/' . $this->alias . '/_search', [
+        $query = [
             'size' => $limit,
             '_source' => ['sku'],
             'query' => ['bool' => ['should' => [
@@ -42,7 +42,10 @@ final class ProductIndex
                 ]],
                 ['match_phrase_prefix' => ['name' => ['query' => $text, 'boost' => 2]]],
             ]]],
-        ]);
+        ];
+        $path = '/' . $this->alias . '/_search';
+        // A rebuild may delete the index after the alias was resolved. The second attempt finds the new one.
+        $answer = $this->client->request('POST', $path, $query) ?? $this->client->request('POST', $path, $query);
         if ($answer === null) {
             throw new ServiceUnavailable('search', new RuntimeException('there is no index'));
         }
@@ -106,11 +109,18 @@ final class ProductIndex
 
     private function publish(string $index): void
     {
+        $all = $this->client->request('GET', '/' . $this->alias . '_*/_alias') ?? [];
+        $old = array_diff(array_keys($all), [$index]);
         $actions = [['add' => ['index' => $index, 'alias' => $this->alias]]];
-        $old = array_keys($this->client->request('GET', '/' . $this->alias . '_*/_alias') ?? []);
-        foreach (array_diff($old, [$index]) as $name) {
-            $actions[] = ['remove_index' => ['index' => $name]];
+        foreach ($old as $name) {
+            if (isset($all[$name]['aliases'][$this->alias])) {
+                $actions[] = ['remove' => ['index' => $name, 'alias' => $this->alias]];
+            }
         }
         $this->client->request('POST', '/_aliases', ['actions' => $actions], self::CHANGE_SECONDS);
+        // Only now has every node switched, so that no new search reaches an old index.
+        foreach ($old as $name) {
+            $this->client->request('DELETE', '/' . $name, null, self::CHANGE_SECONDS);
+        }
     }
 }
