@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Converges all machines to the inventory, whether they run plain Debian or have drifted.
 # Variables are validated on all machines before any is changed. Each role is tagged with its name.
+# `trivet converge` runs only the roles that differ, and names them in trivet_changed_roles to skip the others' validation.
 
 - name: Validate the web nodes
   ansible.builtin.import_playbook: web/validate.yml
@@ -31,7 +32,9 @@
       loop: "{{ trivet_service_roles }}"
       loop_control:
         loop_var: site_role
-      when: site_role != 'gateway' or lookup('trivet.commerce.contract', 'trivet_gateway_mode') == 'arp'
+      when:
+        - site_role in trivet_changed_roles | default(trivet_service_roles)
+        - site_role != 'gateway' or lookup('trivet.commerce.contract', 'trivet_gateway_mode') == 'arp'
       vars:
         trivet_service_roles:
           [base, mesh, agent, files, database, redis, search, solr, rabbitmq, php_fpm, nginx, cache, haproxy, dns, gateway, acme, backup, metrics]
@@ -41,7 +44,9 @@
         name: "{{ trivet_application.role }}"
         tasks_from: validate
         apply: {tags: always}
-      when: trivet_application.role is defined
+      when:
+        - trivet_application.role is defined
+        - "'application' in trivet_changed_roles | default(['application'])"
 
 - name: Converge the nodes
   hosts: trivet_nodes

@@ -13,6 +13,7 @@ OPTIONS = {
     "argv": {"type": "list", "elements": "str"},
     "script": {"type": "str"},
     "stdin": {"type": "str", "default": ""},
+    "drift_check": {"type": "str"},
 }
 ONE_OF = ["cmd", "argv", "script"]
 NOT_RUN = {"skipped": True, "msg": "not run in check mode", "rc": 0}
@@ -27,11 +28,11 @@ class ActionModule(ActionOnNode):
         _, arguments = self.validate_argument_spec(OPTIONS, mutually_exclusive=[ONE_OF], required_one_of=[ONE_OF])
         if self._task.check_mode:
             return {**result, **NOT_RUN, **NO_OUTPUT}
-        if arguments["script"] is not None:
-            process = self.run_script(arguments["script"], arguments["stdin"])
-        else:
-            argv = arguments["argv"] or shlex.split(arguments["cmd"] or "")
-            process = self.run_argv(argv, arguments["stdin"])
+        script = arguments["script"]
+        if script is None:
+            script = shlex.join(arguments["argv"] or shlex.split(arguments["cmd"] or ""))
+        self._add_drift_check(task_vars, script, arguments["drift_check"])
+        process = self.run_script(script, arguments["stdin"])
         # Strip trailing newlines, as ansible.builtin.command does.
         for stream in ("stdout", "stderr"):
             process[stream] = process[stream].rstrip("\r\n")
@@ -42,3 +43,14 @@ class ActionModule(ActionOnNode):
             reason = [] if process["stderr"] else process["stdout_lines"][-1:]
             result.update(failed=True, msg=": ".join([f"exit code {process['rc']}", *reason]))
         return result
+
+    def _add_drift_check(self, task_vars: dict[str, Any] | None, script: str, given: str | None) -> None:
+        written = self._task.get_ds() or {}
+        if given is not None:
+            if given:
+                self.add_drift_script(task_vars, given)
+        elif written.get("changed_when") is False and written.get("check_mode") is False:
+            self.add_drift_script(task_vars, script)
+        # A command that never changes anything is a wait. One that always does has a `when` on something checked.
+        elif not isinstance(written.get("changed_when"), bool):
+            self.add_drift_checks(task_vars, [{"kind": "none"}])

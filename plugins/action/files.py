@@ -3,7 +3,9 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
+from collections.abc import Iterator
 from typing import Any
 
 from ansible.errors import AnsibleActionFail, AnsibleError
@@ -41,7 +43,24 @@ OPTIONS = {
     "links": {"type": "list", "elements": "dict", "default": [], "options": LINK_OPTIONS},
     "absent": {"type": "list", "elements": "path", "default": []},
     "pending": {"type": "list", "elements": "dict", "default": [], "options": PENDING_OPTIONS},
+    "temporary": {"type": "bool", "default": False},
 }
+
+
+def drift_checks(arguments: dict[str, Any]) -> Iterator[dict[str, Any]]:
+    """Describe the state that the task leaves, without the files' content."""
+    attributes = ("owner", "group", "mode")
+    for entry in arguments["directories"]:
+        yield {"kind": "directory", "name": entry["path"], **{key: entry[key] for key in attributes}}
+    for entry in arguments["files"]:
+        content = tree.desired_content(entry)
+        if entry["force"]:
+            sha256 = hashlib.sha256(content).hexdigest()
+            yield {"kind": "file", "name": entry["dest"], "sha256": sha256, **{key: entry[key] for key in attributes}}
+        else:
+            yield {"kind": "present", "name": entry["dest"], "empty": not content}
+    yield from ({"kind": "link", "name": entry["path"], "target": entry["target"]} for entry in arguments["links"])
+    yield from ({"kind": "absent", "name": path} for path in arguments["absent"])
 
 
 class ActionModule(ActionOnNode):
@@ -51,6 +70,8 @@ class ActionModule(ActionOnNode):
         result: dict[str, Any] = super().run(tmp, task_vars)
         _, arguments = self.validate_argument_spec(OPTIONS)
         arguments["files"] = [self._rendered(entry, task_vars or {}) for entry in arguments["files"]]
+        if not arguments["temporary"]:
+            self.add_drift_checks(task_vars, list(drift_checks(arguments)))
         modes = {"check_mode": self._task.check_mode, "diff": self._task.diff}
         result.update(self.run_program(tree, {**arguments, **modes}))
         return result

@@ -23,6 +23,7 @@ class ActionModule(ActionOnNode):
         _, arguments = self.validate_argument_spec(OPTIONS)
         members = arguments["members"]
         if members is None:
+            self.add_drift_script(task_vars, """trivet-agent database report | grep -q '"synced": true'""")
             return {**result, "changed": False, **self._query_agent("report")}
         decision = self._query_agent("elect", json.dumps(members))
         if decision["formation"] is None:

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import shlex
 from typing import Any
 
 from ansible_collections.trivet.commerce.plugins.plugin_utils import gluster
@@ -25,5 +26,9 @@ class ActionModule(ActionOnNode):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         _, arguments = self.validate_argument_spec(OPTIONS)
+        volume = shlex.quote(arguments["volume"])
+        self.add_drift_script(
+            task_vars, f"gluster --mode=script pool list && gluster --mode=script volume info {volume}"
+        )
         result.update(self.run_program(gluster, {**arguments, "check_mode": self._task.check_mode}))
         return result

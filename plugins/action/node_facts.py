@@ -32,7 +32,9 @@ class ActionModule(ActionOnNode):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         _, arguments = self.validate_argument_spec(OPTIONS)
-        process = self.run_script(SCRIPT + (PACKAGES if arguments["packages"] else ""))
+        script = SCRIPT + (PACKAGES if arguments["packages"] else "")
+        self.add_drift_script(task_vars, script)
+        process = self.run_script(script)
         output = str(process["stdout"])
         try:
             facts = _parse_facts(output)

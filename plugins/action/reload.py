@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import shlex
 from typing import Any
 
 from ansible_collections.trivet.commerce.plugins.plugin_utils import reload
@@ -27,5 +28,11 @@ class ActionModule(ActionOnNode):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         _, arguments = self.validate_argument_spec(OPTIONS)
+        for service in arguments["services"]:
+            self.add_drift_checks(
+                task_vars, [{"kind": "absent", "name": f"{reload.MARKER_DIRECTORY}/{service['name']}"}]
+            )
+            if service["files"]:
+                self.add_drift_script(task_vars, f"stat --format %Y {shlex.join(service['files'])} 2>&1 || :")
         result.update(self.run_program(reload, {**arguments, "check_mode": self._task.check_mode}))
         return result

@@ -72,6 +72,9 @@ class ActionModule(ActionOnNode):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         _, arguments = self.validate_argument_spec(OPTIONS)
+        kinds = [] if arguments["state"] is None else ["inactive" if arguments["state"] == "stopped" else "active"]
+        kinds += [] if arguments["enabled"] is None else ["enabled" if arguments["enabled"] else "disabled"]
+        self.add_drift_checks(task_vars, [{"kind": kind, "name": name} for name in arguments["name"] for kind in kinds])
         process = self.run_script(build_script(arguments, self._task.check_mode))
         result.update(changed=bool(process["stdout_lines"]), done=process["stdout_lines"])
         if process["rc"] != 0:

@@ -30,6 +30,15 @@ options:
     description: Standard input of the command.
     type: str
     default: ""
+  drift_check:
+    description:
+      - A read-only script that fails, or prints something else, when the command has work to do.
+        C(trivet converge) runs it to decide whether it can skip the role. It is stored on the node, readable by root.
+      - Empty if the task runs only after another task has found a difference.
+      - A command that sets both C(changed_when) and C(check_mode) to false is its own check. One with another constant
+        C(changed_when) needs none. Any other command without a check makes its role run every time.
+    type: str
+    version_added: 0.3.0
 attributes:
   check_mode:
     description: Skipped, unless the task sets C(check_mode) to false.

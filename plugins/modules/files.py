@@ -119,6 +119,11 @@ options:
         description: Regular expression that a changed file, link or removed file must match. By default, all match.
         type: str
         default: ""
+  temporary:
+    description: A later task removes the files, so C(trivet converge) does not report their absence as drift.
+    type: bool
+    default: false
+    version_added: 0.3.0
 attributes:
   check_mode:
     description: Validates and reports what would change.

@@ -31,6 +31,25 @@ class ActionOnNode(ActionBase):
 
     TRANSFERS_FILES = False
 
+    def add_drift_checks(self, task_vars: Mapping[str, Any] | None, checks: Sequence[Mapping[str, Any]]) -> None:
+        """Tell ``trivet converge`` how a node can detect that this task has work to do. Without it, do nothing."""
+        if not task_vars or not (path := task_vars.get("trivet_drift_checks_file")):
+            return
+        task = self._task
+        role = task._role.get_name(include_role_fqcn=False) if task._role else ""
+        entry = {
+            "host": task.delegate_to or task_vars["inventory_hostname"],
+            "role": next((tag for tag in task.tags if tag != "always"), role),
+            "checks": [{"name": task.name, **check} for check in checks],
+        }
+        # One unbuffered write, because the workers of all hosts append to this file.
+        with open(path, "ab", buffering=0) as stream:
+            stream.write(json.dumps(entry).encode() + b"\n")
+
+    def add_drift_script(self, task_vars: Mapping[str, Any] | None, script: str) -> None:
+        """Add a read-only script that fails, or prints something else, when this task has work to do."""
+        self.add_drift_checks(task_vars, [{"kind": "script", "script": script}])
+
     def run_argv(self, argv: Sequence[str], stdin: str = "") -> dict[str, Any]:
         """Run a command without shell interpretation. Return the same result as ``run_script``."""
         return self.run_script(shlex.join(argv), stdin)

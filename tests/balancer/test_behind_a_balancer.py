@@ -75,7 +75,7 @@ def test_no_node_has_keepalived_and_only_the_balancer_reaches_its_ports(lab: Env
 
 
 def test_a_second_converge_changes_nothing_and_another_mode_is_refused(lab: Environment) -> None:
-    assert converge(lab).changed == 0
+    assert converge(lab, full=True).changed == 0
     nodes = tuple(replace(node, variables={**node.variables, MODE.name: "arp"}) for node in lab.nodes)
     with pytest.raises(InputError, match="was set up with 'balancer'; nothing was changed"):
         converge(replace(lab, nodes=nodes))

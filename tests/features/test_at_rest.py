@@ -32,7 +32,7 @@ def test_every_feature_is_on(lab: LabState) -> None:
 
 
 def test_a_second_converge_changes_nothing(environment: Environment) -> None:
-    result = converge(environment)
+    result = converge(environment, full=True)
     assert result.changed == 0, [(event.node, event.task) for event in result.tasks if event.state == "changed"]
 
 

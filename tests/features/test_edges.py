@@ -36,7 +36,7 @@ def test_new_secret_locks_out_an_edge_that_missed_the_converge() -> None:
     del vault["trivet_secrets"]["edge_secret"]
     write_vault(file, vault)
     incus("stop", "--force", SECOND)
-    run = Run("converge", NAME, "--regenerate-secret", "edge_secret")
+    run = Run("converge", NAME)
     assert run.ended() != 0 and SECOND in run.error + str(run.events[-1])
     until(lambda: status(FIRST) == 200, 30)
     incus("start", SECOND)

@@ -65,5 +65,5 @@ def test_converge_resize_deploy_and_rollback_fail_no_request(earlier_instance: s
 
 def test_the_lab_is_healthy_and_converged(earlier_instance: str) -> None:
     assert healthy(LAB)
-    events = map(json.loads, trivet("converge", LAB, "--json", timeout=1800).stdout.splitlines())
+    events = map(json.loads, trivet("converge", LAB, "--full", "--json", timeout=1800).stdout.splitlines())
     assert [event["task"] for event in events if event.get("state") == "changed"] == []

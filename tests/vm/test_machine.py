@@ -36,7 +36,7 @@ def trivet(*arguments: object, check: bool = True) -> subprocess.CompletedProces
 
 def converge(inventory: Path) -> list[str]:
     """Return the tasks that changed something."""
-    *events, summary = map(json.loads, trivet("converge", inventory, "--json").stdout.splitlines())
+    *events, summary = map(json.loads, trivet("converge", inventory, "--full", "--json").stdout.splitlines())
     tasks = [event["task"] for event in events if event.get("state") == "changed"]
     # Only the summary counts the changes of no_log tasks.
     return tasks or ["a no_log task"] * summary["changed"]

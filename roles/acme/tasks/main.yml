@@ -21,6 +21,7 @@
       systemctl disable --quiet --now trivet-acme.timer
       rm -f {{ __acme_settings_file }} {{ lookup('trivet.commerce.contract', 'acme_state_file') }}
       echo changed
+    drift_check: test ! -e {{ __acme_settings_file }}
   register: __acme_ended
   changed_when: "'changed' in __acme_ended.stdout"
   when:

@@ -18,6 +18,7 @@
       rm /etc/systemd/system/trivet-backup.* /etc/systemd/system/trivet-binlog.* {{ __backup_contract.backup_settings_file }}
       systemctl daemon-reload
       echo ended
+    drift_check: test ! -e /etc/systemd/system/trivet-backup.timer
   register: __backup_ended
   changed_when: "'ended' in __backup_ended.stdout"
   when: not backup_enabled | bool

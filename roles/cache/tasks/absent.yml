@@ -10,6 +10,7 @@
       rm -f /etc/trivet/pending-restart/cache {{ __cache_relay_unit }}
       systemctl daemon-reload
       echo changed
+    drift_check: test ! -e {{ __cache_relay_unit }}
   register: __cache_stopped
   changed_when: "'changed' in __cache_stopped.stdout"
   when:

@@ -9,6 +9,7 @@
         cp {{ __database_unfinished }} {{ __database_tables_version }}
       fi
       mariadb-upgrade --socket {{ __database_socket }} --version-check
+    drift_check: ""
   register: __database_upgrade
   changed_when: "'already upgraded' not in __database_upgrade.stdout"
 
@@ -19,5 +20,6 @@
       test ! -e {{ __database_disabled_mark }} || trivet-agent units enable mariadb || exit 1
       systemctl is-enabled --quiet mariadb || { systemctl enable --quiet mariadb && echo enabled; } || exit 1
       rm -f {{ __database_unfinished }}
+    drift_check: ""
   register: __database_enabled
   changed_when: __database_enabled.stdout | length > 0

@@ -6,3 +6,4 @@
   trivet.commerce.files:
     files:
       - {content: "{{ __database_tables_copied | default('') }}", dest: "{{ __database_unfinished }}"}
+    temporary: true

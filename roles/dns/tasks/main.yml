@@ -28,6 +28,7 @@
       end gdnsd {{ __dns_drop_in }} {{ __dns_addresses_file }}
       {{ dns_enabled | bool | ternary('exit 0', '') }}
       end trivet-dns {{ __dns_watcher_unit }} {{ __dns_settings_file }}
+    drift_check: ls {{ __dns_drop_in }} {{ __dns_watcher_unit }} || true
   register: __dns_ended
   changed_when: "'changed' in __dns_ended.stdout | default('')"
   when: not __dns_serves

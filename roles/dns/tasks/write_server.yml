@@ -25,6 +25,7 @@
           echo changed
         fi
       done
+    drift_check: ls {{ __dns_zones }}
   register: __dns_removed
   changed_when: "'changed' in __dns_removed.stdout | default('')"
 

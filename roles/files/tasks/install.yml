@@ -11,6 +11,7 @@
 - name: Disable the geo-replication program
   trivet.commerce.command:
     script: "{{ __files_set_aside }}"
+    drift_check: dpkg-divert --list '*/gsyncd'
   register: __files_aside
   changed_when: __files_aside.stdout | length > 0
   when:

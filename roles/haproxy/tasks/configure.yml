@@ -14,6 +14,8 @@
       openssl x509 -in {{ __haproxy_certificate_file }} -out $trusted
       update-ca-certificates >/dev/null 2>&1
       echo changed
+    drift_check: |
+      openssl x509 -in {{ __haproxy_certificate_file }} | cmp - {{ lookup('trivet.commerce.contract', 'haproxy_trusted_file') }}
   register: __haproxy_trusted
   changed_when: "'changed' in __haproxy_trusted.stdout"
   when: inventory_hostname in groups['trivet_nodes']

@@ -14,6 +14,7 @@
         {{ __metrics_contract.metrics_settings_file }} {{ __metrics_contract.metrics_slow_log }} {{ __metrics_contract.metrics_socket | dirname }}
       systemctl daemon-reload
       echo changed
+    drift_check: test ! -e /etc/systemd/system/trivet-metrics.service
   register: __metrics_stopped
   changed_when: "'changed' in __metrics_stopped.stdout"
   when: not metrics_enabled | bool

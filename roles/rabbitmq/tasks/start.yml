@@ -6,6 +6,8 @@
     - name: Read the state of RabbitMQ
       trivet.commerce.command:
         cmd: trivet-agent rabbitmq state
+        drift_check: |
+          trivet-agent rabbitmq state | grep -q '"settled": true'
       register: __rabbitmq_state
       changed_when: false
       check_mode: false

@@ -3,6 +3,8 @@
 - name: Read the state of Redis
   trivet.commerce.command:
     cmd: "{{ __redis_helper }} state"
+    drift_check: |
+      {{ __redis_helper }} state | grep -q '"settled": true'
   register: __redis_state
   changed_when: false
   check_mode: false

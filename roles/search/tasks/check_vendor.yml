@@ -41,5 +41,6 @@
       fi
       apt-cache "$@" show {{ search_engine }}={{ search_version }} 2>/dev/null | grep -q . ||
         { echo "{{ search_repository_source }} has no {{ search_engine }} {{ search_version }}" >&2; exit 1; }
+    drift_check: ""
   changed_when: false
   check_mode: false

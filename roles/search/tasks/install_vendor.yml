@@ -36,6 +36,7 @@
     script: |
       file=/etc/{{ search_engine }}/jvm.options
       test ! -e "$file.dpkg-dist" || { cat "$file.dpkg-dist" >"$file" && rm "$file.dpkg-dist" && echo taken; }
+    drift_check: ""
   register: __search_options
   changed_when: __search_options.stdout | length > 0
   when: not ansible_check_mode

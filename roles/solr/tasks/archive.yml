@@ -32,6 +32,7 @@
 - name: Remove the archives of other Solr versions
   trivet.commerce.command:
     argv: [find, "{{ __solr_archive | dirname }}", -name, "solr-*.tgz", -not, -path, "{{ __solr_archive }}", -print, -delete]
+    drift_check: ""
   register: __solr_removed
   changed_when: __solr_removed.stdout != ""
   when: not ansible_check_mode

@@ -9,13 +9,15 @@
   when: solr_packages is not subset(ansible_facts['packages'] | default({}) | list)
 
 - name: Check whether this Solr version is installed
-  ansible.builtin.stat:
-    path: "{{ __solr_program }}"
+  trivet.commerce.command:
+    script: test ! -e {{ __solr_program }} || echo installed
   register: __solr_installed
+  changed_when: false
+  check_mode: false
 
 - name: Fetch the Solr archive
   ansible.builtin.include_tasks: archive.yml
-  when: not __solr_installed.stat.exists
+  when: __solr_installed.stdout != 'installed'
 
 # Installs atomically, alongside the running version.
 - name: Unpack Solr
@@ -32,5 +34,5 @@
       rm {{ __solr_archive }}
   changed_when: true
   when:
-    - not __solr_installed.stat.exists
+    - __solr_installed.stdout != 'installed'
     - not ansible_check_mode

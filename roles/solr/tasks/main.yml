@@ -23,6 +23,7 @@
       rm -f /etc/trivet/pending-restart/solr {{ __solr_unit }}
       systemctl daemon-reload
       echo changed
+    drift_check: test ! -e {{ __solr_unit }}
   register: __solr_ended
   changed_when: "'changed' in __solr_ended.stdout | default('')"
   when: not solr_enabled | bool

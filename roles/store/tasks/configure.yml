@@ -32,6 +32,7 @@
       ' "$new" {{ trivet_application.home }}
       rm -rf "$new"
       echo unpacked
+    drift_check: test -e {{ __store_release }}
   register: __store_unpacked
   changed_when: __store_unpacked.stdout == 'unpacked'
   vars:
@@ -45,6 +46,9 @@
       trivet.commerce.command:
         argv: [mariadb, --batch, --skip-column-names, --delimiter=//]
         stdin: "{{ lookup('ansible.builtin.template', 'database.sql.j2') }}"
+        drift_check: |
+          mariadb --skip-ssl {{ store_database_name }} --execute "SELECT * FROM mysql.global_priv WHERE User = '{{ store_database_user }}';
+            SELECT * FROM mysql.db WHERE User = '{{ store_database_user }}'"
       register: __store_database
       changed_when: "'changed' in __store_database.stdout"
       no_log: true
@@ -53,6 +57,13 @@
       trivet.commerce.command:
         argv: "{{ ['env', '--chdir=/', 'runuser', '-u', trivet_application.user, '--'] + __store_install }}"
         stdin: "{{ __store_settings | to_json }}"
+        drift_check: |
+          set -e
+          cd {{ trivet_application.home }}
+          test ! -e var/.products-unpublished
+          cat app/etc/env.php pub/static/deployed_version.txt pub/media/catalog/.checksum
+          mariadb --skip-ssl {{ store_database_name }} --execute 'SHOW TABLES; SELECT COUNT(*) FROM store_product'
+          curl --noproxy '*' --silent --fail --max-time 15 '127.0.0.1:{{ __store_backends.search.local }}/_cat/aliases?h=alias&s=alias'
       register: __store_setup
       changed_when: (__store_setup.stdout | from_json).changed | length > 0
       until: __store_setup.rc == 0

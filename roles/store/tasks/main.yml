@@ -10,6 +10,8 @@
     script: |
       test -x /usr/local/bin/trivet-agent || { echo '{}'; exit 0; }
       trivet-agent release list
+    drift_check: |
+      trivet-agent release list | grep -c '"recorded": null' || :
   register: __store_releases
   changed_when: false
   # The answer is unknown without the shared volume.

@@ -97,8 +97,13 @@ class Environment:
         regenerate_secrets: Sequence[str] = (),
         on_generated_secrets: Callable[[list[str]], None] = _ignore,
         listener: types.PlaybookListener = _ignore,
+        full: bool = False,
+        on_drift: Callable[[list[types.Drift]], None] = _ignore,
     ) -> types.PlaybookResult:
-        """Apply the inventory to the nodes. With ``check``, only report what would change."""
+        """Apply the inventory to the nodes. With ``check``, only report what would change.
+
+        Only the roles that differ run, and ``on_drift`` gets the reasons. ``full`` runs all roles.
+        """
         try:
             return operations.converge.converge(
                 self.description,
@@ -109,6 +114,8 @@ class Environment:
                 tags=tags,
                 regenerate_secrets=regenerate_secrets,
                 on_generated_secrets=on_generated_secrets,
+                full=full,
+                on_drift=on_drift,
                 listener=listener,
             )
         finally:

@@ -54,6 +54,7 @@ if TYPE_CHECKING:
     from trivet.operations.cache import CacheExplanation, NodeCache
     from trivet.operations.clean import Cleaned, StaleFlag, StaleFlags
     from trivet.operations.deploy import PreparedDeploy
+    from trivet.operations.drift import Drift
     from trivet.operations.events import Timeline
     from trivet.operations.grid import DataLossError
     from trivet.operations.load import LoadResult
@@ -85,6 +86,7 @@ __all__ = [
     "DataLossError",
     "DeployPlan",
     "DeployReport",
+    "Drift",
     "EncryptionKeys",
     "EnvironmentKind",
     "Event",

@@ -11,7 +11,7 @@ from typing import Annotated
 import typer
 from rich.text import Text
 
-from trivet.api import Environment, PlaybookEvent
+from trivet.api import Environment, PlaybookEvent, types
 from trivet.cli.arguments import DefaultEnv, Json
 from trivet.cli.output import Output
 from trivet.errors import InputError
@@ -35,11 +35,12 @@ def converge(
         list[str] | None,
         typer.Option(metavar="NAME", help="Replace a lost secret that the nodes use."),
     ] = None,
+    full: Annotated[bool, typer.Option("--full", help="Also run the roles that have not changed.")] = False,
 ) -> None:
     """Install and configure the nodes from the inventory.
 
-    Idempotent. Runs the checks of `trivet doctor` first. The first run generates secrets into a vault file in the
-    inventory.
+    Runs the checks of `trivet doctor`, then the roles whose settings, files or services differ from the last converge.
+    The first run generates secrets into a vault file in the inventory.
 
     Example: trivet converge production --check --diff
     """
@@ -57,6 +58,7 @@ def converge(
         limit=limit or (),
         tags=roles,
         regenerate_secrets=regenerate_secret or (),
+        full=full,
     )
 
 
@@ -70,6 +72,7 @@ def converge_environment(
     limit: Sequence[str] = (),
     tags: Sequence[str] = (),
     regenerate_secrets: Sequence[str] = (),
+    full: bool = False,
 ) -> None:
     started = time.monotonic()
     progress = RoleProgress(output, check=check, diff=diff, tasks=not verbose)
@@ -80,6 +83,8 @@ def converge_environment(
         limit=limit,
         tags=tags,
         listener=progress,
+        full=full,
+        on_drift=lambda drift: _report_drift(output, drift),
         regenerate_secrets=regenerate_secrets,
         on_generated_secrets=lambda names: output.event(
             "secrets", names=names, text=f"generated secrets: {', '.join(names)}"
@@ -93,6 +98,14 @@ def converge_environment(
         seconds=seconds,
         text=f"{'checked: would change' if check else 'converged: changed'}={result.changed} in {seconds:.0f} s",
     )
+
+
+def _report_drift(output: Output, drift: list[types.Drift]) -> None:
+    for reason in dict.fromkeys(item.reason for item in drift):
+        roles = list(dict.fromkeys(item.role for item in drift if item.reason == reason))
+        nodes = list(dict.fromkeys(item.node for item in drift if item.reason == reason and item.node))
+        place = f" on {', '.join(nodes)}" if nodes else ""
+        output.event("drift", roles=roles, nodes=nodes, reason=reason, text=f"{', '.join(roles)}{place}: {reason}")
 
 
 class RoleProgress:

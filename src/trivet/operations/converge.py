@@ -5,7 +5,10 @@ from __future__ import annotations
 
 import contextlib
 import json
+import tempfile
 from collections.abc import Callable, Mapping, Sequence
+from functools import partial
+from pathlib import Path
 from typing import Any
 
 from trivet.changes.run.tracked_run import track_run
@@ -24,6 +27,7 @@ from trivet.node.specs import application
 from trivet.node.specs.gateway import MODE
 from trivet.node.specs.host import AGENT_PROGRAM
 from trivet.node.specs.registry import differences, secrets_of, terms_of
+from trivet.operations.drift import Drift, DriftRecords
 
 SITE = "site.yml"
 
@@ -39,6 +43,8 @@ def converge(
     listener: Listener = lambda event: None,
     regenerate_secrets: Sequence[str] = (),
     on_generated_secrets: Callable[[list[str]], None] = lambda names: None,
+    full: bool = False,
+    on_drift: Callable[[list[Drift]], None] = lambda drift: None,
 ) -> PlaybookResult:
     """Apply the inventory to every node. The first run generates the secrets.
 
@@ -50,6 +56,8 @@ def converge(
         tags: Only these roles, such as ``haproxy``, and ``grid``. Not allowed in the first converge.
         regenerate_secrets: Lost secrets that may be generated again although the nodes use them.
         on_generated_secrets: Called with the names of the generated secrets.
+        full: Also run the roles whose inputs and results are unchanged.
+        on_drift: Called with the reasons for running roles, unless ``full`` or ``tags`` has chosen them.
 
     Raises:
         TrivetError: The input is invalid, a node is unreachable, another run holds the lease, or a task fails.
@@ -78,11 +86,51 @@ def converge(
         # Always update the grid machine: a change that it runs would otherwise restore its outdated settings.
         tags = (*tags, "grid") if tags else ()
         with track_run(nodes, "converge", purpose, leased=has_agents) as run:
-            result = run_playbook(
-                environment, SITE, limit=names, tags=tags, check=check, diff=diff, verbose=verbose, listener=listener
-            )
+            records = DriftRecords(nodes, playbook_tags(SITE), names)
+            options = {"limit": names, "check": check, "diff": diff, "verbose": verbose, "listener": listener}
+            play = partial(_play, environment, records, options)
+            if full or tags or not has_agents:
+                result, _ = play(tags, {})
+            else:
+                result = _play_what_differs(records.check(), play, on_drift)
             run.result = {"changed": result.changed}
             return result
+
+
+def _play_what_differs(
+    drift: list[Drift],
+    play: Callable[[Sequence[str], Mapping[str, Any]], tuple[PlaybookResult, list[Drift]]],
+    on_drift: Callable[[list[Drift]], None],
+) -> PlaybookResult:
+    """Run each role that differs, once. A role can cause another to differ, for example by requesting a reload."""
+    total, done = PlaybookResult(), set[str]()
+    while pending := [item for item in drift if item.role not in done]:
+        on_drift(pending)
+        roles = sorted({item.role for item in pending})
+        result, drift = play(roles, {"trivet_changed_roles": roles})
+        done.update(roles)
+        total.changed += result.changed
+        total.ok += result.ok
+        total.data |= result.data
+        total.tasks += result.tasks
+        total.failures += result.failures
+    return total
+
+
+def _play(
+    environment: Environment,
+    records: DriftRecords,
+    options: Mapping[str, Any],
+    tags: Sequence[str],
+    variables: Mapping[str, Any],
+) -> tuple[PlaybookResult, list[Drift]]:
+    """Run the playbook and record its roles. Return its result, and what still differs."""
+    if options["check"]:
+        return run_playbook(environment, SITE, tags=tags, variables=variables, **options), []
+    with tempfile.NamedTemporaryFile(prefix="trivet-drift-") as checks:
+        variables = {**variables, "trivet_drift_checks_file": checks.name}
+        result = run_playbook(environment, SITE, tags=tags, variables=variables, **options)
+        return result, records.record(tags, Path(checks.name))
 
 
 def _check_tags(tags: Sequence[str]) -> None:

@@ -22,6 +22,7 @@ from trivet.machines.doctor import Examination, Problem
 from trivet.machines.remote import RemoteResult
 from trivet.model import Environment, Node
 from trivet.node.specs.registry import terms_of
+from trivet.operations.drift import Drift
 
 # In the package, the function `converge` shadows the module.
 converge_module = sys.modules["trivet.operations.converge"]
@@ -50,6 +51,9 @@ class World:
         self.is_deployed = False
         self.limits: list[tuple[str, ...]] = []
         self.problems: tuple[Problem, ...] = ()
+        self.drift: list[list[Drift]] = []
+        """What the nodes report at first, and after each playbook."""
+        self.recorded_tags: list[Sequence[str]] = []
 
     def set_up(self, **changed: Any) -> None:
         for number, name in enumerate(NAMES, 1):
@@ -60,6 +64,14 @@ class World:
         self.done.append("playbook")
         self.limits.append(limit)
         return PlaybookResult(changed=3)
+
+    # The interface of DriftRecords:
+    def check(self) -> list[Drift]:
+        return self.drift.pop(0) if self.drift else []
+
+    def record(self, tags: Sequence[str], _checks: Path) -> list[Drift]:
+        self.recorded_tags.append(tags)
+        return self.check()
 
     # The interface of Nodes:
     def __enter__(self) -> World:
@@ -95,6 +107,7 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> World:
     monkeypatch.setattr(converge_module, "ensure_secrets", lambda *_given, **_options: world.done.append("secrets"))
     monkeypatch.setattr(converge_module, "check_secrets", lambda _environment: world.done.append("checked"))
     monkeypatch.setattr(converge_module, "run_playbook", world.playbook)
+    monkeypatch.setattr(converge_module, "DriftRecords", lambda *_given: world)
     monkeypatch.setattr(converge_module, "track_run", world.recorded)
     monkeypatch.setattr(converge_module, "examine", lambda *_nodes, **_options: Examination("shop", world.problems))
     return world
@@ -126,7 +139,7 @@ def test_limit_requires_a_previous_converge(world: World) -> None:
     with pytest.raises(InputError, match="no node 'shop-9'"):
         converge(world.environment, limit=["shop-9"])
     assert world.done == []
-    world.agents = 3
+    world.agents, world.drift = 3, [[Drift("nginx", "shop-2", "differs")]]
     converge(world.environment, limit=["shop-2"])
     assert world.done == ["secrets", "playbook"] and world.limits == [("shop-2",)]
 
@@ -138,7 +151,7 @@ def test_tags_require_a_previous_converge(world: World) -> None:
     converge(world.environment, tags=["haproxy", "nginx"])
     assert world.options["tags"] == ("haproxy", "nginx", "grid")
     assert world.purposes == [("converge", "converge --tags haproxy,nginx", True)]
-    converge(world.environment)
+    converge(world.environment, full=True)
     assert world.options["tags"] == ()
 
 
@@ -251,3 +264,26 @@ def test_does_not_regenerate_a_secret_in_use(world, monkeypatch, lost, enabled, 
         converge(world.environment, regenerate_secrets=["redis_password"])
     converge(world.environment, regenerate_secrets=[lost] * is_refused, on_generated_secrets=generated.extend)
     assert generated == [name for name, value in vault["trivet_secrets"].items() if value != "old"] == [lost]
+
+
+@pytest.mark.parametrize(
+    ("reports", "expected"),
+    [
+        ([], []),
+        ([["nginx", "agent"]], [["agent", "nginx"]]),
+        # A role that one run has made differ runs next. One that always differs runs once.
+        ([["agent", "backup"], ["backup", "php_fpm"], ["backup"]], [["agent", "backup"], ["php_fpm"]]),
+    ],
+)
+def test_runs_each_role_that_differs_once(world: World, reports: list[list[str]], expected: list[list[str]]) -> None:
+    world.agents, shown = 3, []
+    world.drift = [[Drift(role, "shop-1", "differs") for role in roles] for roles in reports]
+    result = converge(world.environment, on_drift=lambda drift: shown.append(sorted(item.role for item in drift)))
+    assert world.recorded_tags == shown == expected
+    assert result.changed == 3 * len(expected)
+
+
+def test_check_mode_records_nothing(world: World) -> None:
+    world.agents, world.drift = 3, [[Drift("nginx", "shop-1", "differs")]]
+    converge(world.environment, check=True)
+    assert (world.options["tags"], world.recorded_tags) == (["nginx"], [])

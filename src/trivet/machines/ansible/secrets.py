@@ -23,8 +23,8 @@ PLATFORM_SECRETS = ("redis_password", "agent_channel_secret")
 """Required by every environment. An application declares its own."""
 ADDABLE_SECRETS = ("agent_channel_secret",)
 """Used only between nodes. A converge adds them to an environment created by an earlier Trivet version."""
-RENEWABLE_SECRETS = ("mesh_secret",)
-"""Removing it from the vault is the documented way to renew it."""
+RENEWABLE_SECRETS = ("edge_secret", "mesh_secret")
+"""Removing one from the vault is the documented way to renew it."""
 SENSITIVE = "trivet_sensitive_variables"
 REGENERATION_EFFECTS = {
     "application_key": "changes the database passwords and PROJECT_ENTROPY at the next deploy",

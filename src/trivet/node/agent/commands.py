@@ -17,6 +17,7 @@ MODULES = {
     "session": "agent.session",
     "collect": "agent.collect",
     "compile": "agent.compiled",
+    "drift": "agent.drift",
     "drain": "agent.drain",
     "undrain": "agent.drain",
     "lease": "agent.lease",

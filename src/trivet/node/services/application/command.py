@@ -77,6 +77,7 @@ def add_commands(subparsers: Subparsers) -> None:
     add("discard", run_discard, "stop and remove an inactive instance", "instance")
     sync = add("sync", run_sync, "activate the environment's recorded instance on this node")
     add_seconds(sync, "--wait", "time to wait for the shared volume", default=0.0)
+    add("synced", run_synced, "fail if `sync` has work to do")
     add("rest", run_rest, "stop the active instance's crons and workers")
     add("work", run_work, "start the active instance's workers")
     add("end-consumers", run_end_consumers, "stop Magento's queue consumers; they restart automatically")
@@ -321,6 +322,19 @@ def run_sync(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
     changed |= bool([worker for app in wanted.together for worker in workers.start(app)])
     changed |= repointed or bool(installed)
     return {"deployed": True, "changed": changed, "instance": wanted.name, "installed": installed, "warnings": warnings}
+
+
+def run_synced(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
+    """Check without changing anything. The response is the same for every deployed release."""
+    node = NodeConfig.from_mapping(config)
+    if wanted := Store(node).recorded():
+        units = [app.unit for app in wanted.together]
+        units += [workers.unit_of(app, worker) for app in wanted.together for worker in app.workers]
+        is_unpacked = {app.release for app in wanted.together} <= set(releases.list_names())
+        is_served = instance.current() == wanted.name and web.is_configured(wanted, node)
+        if not (is_unpacked and is_served and all(map(instance.is_active, units))):
+            raise AgentError(f"{node.name} does not run the recorded instance {wanted.name}")
+    return {"deployed": wanted is not None}
 
 
 def _install_retained_php(

@@ -1,0 +1,117 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide which roles a converge must run, and record the result of those that ran (docs/internals/ansible.md)."""
+
+from __future__ import annotations
+
+import json
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from trivet.errors import RemoteError
+from trivet.machines.ansible.fingerprints import role_fingerprints
+from trivet.machines.remote import Nodes
+from trivet.model import Node
+from trivet.text import abbreviate
+
+UNCHECKED_TAGS = ("edge", "grid")
+"""Their machines keep no record, so these roles always run."""
+TIMEOUT_SECONDS = 60.0
+PATH_KINDS = ("absent", "directory", "file", "link", "present")
+REASONS = {
+    "absent": "{} exists",
+    "active": "{} is not running",
+    "disabled": "{} is enabled",
+    "enabled": "{} is not enabled",
+    "inactive": "{} is running",
+    "none": "`{}` has no drift check",
+    "script": "`{}` has a different result",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Drift:
+    """Why a converge runs a role.
+
+    Attributes:
+        node: Empty if the reason is not specific to a node.
+    """
+
+    role: str
+    node: str
+    reason: str
+
+
+class DriftRecords:
+    """The records that the nodes keep of their last converge.
+
+    Args:
+        tags: The tags of the playbook.
+        limit: The names of the machines to converge; all if empty.
+    """
+
+    def __init__(self, nodes: Nodes, tags: set[str], limit: Sequence[str]) -> None:
+        environment = nodes.environment
+        self._nodes = nodes
+        self._machines = [node for node in environment.machines if not limit or node.name in limit]
+        self._fingerprints = role_fingerprints(environment, sorted(tags.difference(UNCHECKED_TAGS)))
+        self._unchecked = ["edge"] * bool(environment.edges) + ["grid"] * bool(environment.grid)
+
+    def check(self) -> list[Drift]:
+        unchecked = [Drift(tag, "", "the role has no drift check") for tag in self._unchecked]
+        return self._ask("check", {}) + unchecked
+
+    def record(self, tags: Sequence[str], checks_file: Path) -> list[Drift]:
+        """Store the checks that a successful playbook has written. Return what differs now, in any role.
+
+        Args:
+            tags: The tags that ran; all if empty.
+        """
+        roles = [role for role in self._fingerprints if not tags or role in tags]
+        checks: dict[tuple[str, str], dict[tuple[str, str], Any]] = defaultdict(dict)
+        for task in map(json.loads, checks_file.read_text(encoding="utf-8").splitlines()):
+            # What a task outside the roles reads, such as the node's facts, is an input of all of them.
+            for role in [task["role"]] if task["role"] in (*self._fingerprints, *UNCHECKED_TAGS) else roles:
+                checks[task["host"], role] |= {_subject(check): check for check in task["checks"]}
+        records = {
+            node.name: {
+                role: {"inputs": self._fingerprints[role], "checks": list(checks[node.name, role].values())}
+                for role in roles
+            }
+            for node in self._machines
+        }
+        return self._ask("record", records)
+
+    def _ask(self, command: str, records: Mapping[str, object]) -> list[Drift]:
+        def ask(node: Node) -> list[Drift]:
+            stdin = json.dumps(records[node.name]) if records else ""
+            result = self._nodes.send(node, ["trivet-agent", "drift", command], stdin, TIMEOUT_SECONDS)
+            # Without an answer, as from an earlier agent, every role runs.
+            response: Mapping[str, Any] = {}
+            with suppress(RemoteError):
+                response = self._nodes.parse_response(result, ["drift", command])
+            return list(self._compare(node.name, response))
+
+        return [drift for found in self._nodes.in_parallel(ask, self._machines) for drift in found]
+
+    def _compare(self, node: str, response: Mapping[str, Any]) -> Iterator[Drift]:
+        for role, fingerprint in self._fingerprints.items():
+            if fingerprint is None:
+                yield Drift(role, node, "the inputs include a lookup, or a role of your own")
+            elif role not in response:
+                yield Drift(role, node, "no earlier converge is recorded")
+            elif response[role]["inputs"] != fingerprint:
+                yield Drift(role, node, "the inventory or Trivet has changed")
+            elif drift := response[role]["drift"]:
+                reasons = [REASONS.get(kind, "{} differs").format(name) for kind, name in drift]
+                yield Drift(role, node, abbreviate(reasons))
+
+
+def _subject(check: Mapping[str, Any]) -> tuple[str, str]:
+    """Identify what a check is about. Of two checks with one subject, the later one applies."""
+    kind = check["kind"]
+    group = "path" if kind in PATH_KINDS else {"inactive": "active", "disabled": "enabled"}.get(kind, kind)
+    return group, check.get("script", check["name"])
