@@ -10,6 +10,7 @@ from ansible.errors import AnsibleActionFail
 from ansible_collections.trivet.commerce.plugins.plugin_utils.on_node import ActionOnNode
 
 OPTIONS = {"members": {"type": "dict"}}
+IS_SYNCED = """mariadb --skip-ssl --execute "SHOW STATUS LIKE 'wsrep_local_state_comment'" | grep -q Synced"""
 NOT_FOUND = 127
 """The shell's exit code for a missing command."""
 STATE_WITHOUT_AGENT = {"unit": "inactive", "synced": False, "standalone": False, "primary": False}
@@ -23,7 +24,7 @@ class ActionModule(ActionOnNode):
         _, arguments = self.validate_argument_spec(OPTIONS)
         members = arguments["members"]
         if members is None:
-            self.add_drift_script(task_vars, """trivet-agent database report | grep -q '"synced": true'""")
+            self.add_drift_script(task_vars, IS_SYNCED)
             return {**result, "changed": False, **self._query_agent("report")}
         decision = self._query_agent("elect", json.dumps(members))
         if decision["formation"] is None:

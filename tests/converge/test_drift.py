@@ -51,7 +51,7 @@ def converge(lab: LabState, *options: str) -> Outcome:
 
 def recorded(lab: LabState) -> set[tuple[str, ...]]:
     return {
-        (node.name, role, check["kind"], check["name"])
+        (node.name, role, check["kind"], check.get("script", check["name"]))
         for node in lab.nodes
         for role, record in json.loads(on(node.name, f"cat {RECORD}")).items()
         for check in record["checks"]

@@ -27,7 +27,7 @@ def test_adds_an_edge_to_a_live_shop() -> None:
     trivet("lab", "up", NAME, "--like", LabState.load(NAME).like, "--edges", "2")
     trivet("converge", NAME, timeout=1800)
     until(lambda: status(FIRST) == status(SECOND) == 200)
-    assert converge(load_environment(NAME), check=True).changed == 0
+    assert converge(load_environment(NAME), check=True, full=True).changed == 0
 
 
 def test_new_secret_locks_out_an_edge_that_missed_the_converge() -> None:

@@ -4,7 +4,7 @@
 - name: Sync this node to the active release
   trivet.commerce.command:
     argv: [trivet-agent, release, sync, --wait, "60"]
-    drift_check: trivet-agent release synced
+    drift_check: trivet-agent release synced && readlink -f /usr/bin/php && ls {{ __php_fpm_etc }}/*/conf.d
   register: __php_fpm_synced
   changed_when: (__php_fpm_synced.stdout | default('{}', true) | from_json).changed | default(false)
   when: not ansible_check_mode or 'php' ~ php_fpm_version ~ '-fpm' in ansible_facts['packages'] | default({})

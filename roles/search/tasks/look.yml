@@ -9,6 +9,9 @@
       test -e {{ __search_formed }} && echo formed
       test -e {{ __search_begun }} && echo begun
       echo "map_count $(cat /proc/sys/vm/max_map_count)"
+    drift_check: |
+      systemctl is-active {{ __search_unit }} && systemctl is-enabled {{ __search_unit }} &&
+        test -e {{ __search_formed }} && test ! -e {{ __search_begun }} && cat /proc/sys/vm/max_map_count
   register: __search_look
   changed_when: false
   check_mode: false

@@ -10,8 +10,7 @@
     script: |
       test -x /usr/local/bin/trivet-agent || { echo '{}'; exit 0; }
       trivet-agent release list
-    drift_check: |
-      trivet-agent release list | grep -c '"recorded": null' || :
+    drift_check: test ! -L {{ __store_contract.instances_directory }}/current || echo deployed
   register: __store_releases
   changed_when: false
   # The answer is unknown without the shared volume.

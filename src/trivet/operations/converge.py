@@ -15,7 +15,7 @@ from trivet.changes.run.tracked_run import track_run
 from trivet.errors import InputError
 from trivet.machines.ansible import ensure_secrets, run_playbook
 from trivet.machines.ansible.playbook import Listener, PlaybookResult
-from trivet.machines.ansible.secrets import check_secrets, has_secrets, secrets_file
+from trivet.machines.ansible.secrets import check_secrets, has_every_secret, has_secrets, secrets_file
 from trivet.machines.ansible.tags import playbook_tags
 from trivet.machines.doctor import examine, raise_on_blocking_problems
 from trivet.machines.remote import Nodes
@@ -79,7 +79,7 @@ def converge(
         raise_on_blocking_problems(examine(nodes, fetch=not has_agents), environment.label)
         if check:
             check_secrets(environment)
-        else:
+        elif regenerate_secrets or not has_every_secret(environment):
             in_use = _secrets_in_use(nodes, identities)
             ensure_secrets(environment, in_use=in_use, regenerate=regenerate_secrets, on_generated=on_generated_secrets)
         purpose = "converge" + " --check" * check + (f" --tags {','.join(tags)}" if tags else "")
@@ -127,6 +127,7 @@ def _play(
     """Run the playbook and record its roles. Return its result, and what still differs."""
     if options["check"]:
         return run_playbook(environment, SITE, tags=tags, variables=variables, **options), []
+    records.forget(tags)
     with tempfile.NamedTemporaryFile(prefix="trivet-drift-") as checks:
         variables = {**variables, "trivet_drift_checks_file": checks.name}
         result = run_playbook(environment, SITE, tags=tags, variables=variables, **options)

@@ -62,7 +62,12 @@ class DriftRecords:
 
     def check(self) -> list[Drift]:
         unchecked = [Drift(tag, "", "the role has no drift check") for tag in self._unchecked]
-        return self._ask("check", {}) + unchecked
+        # Ask every machine despite a limit: the checks of cluster-wide tasks are on the node that ran them.
+        return self._ask("check", dict.fromkeys(node.name for node in self._nodes.environment.machines)) + unchecked
+
+    def forget(self, tags: Sequence[str]) -> None:
+        """Remove the roles that are about to run, so that they run again if the playbook fails."""
+        self._nodes.run_on(self._machines, ["trivet-agent", "drift", "forget", *tags])
 
     def record(self, tags: Sequence[str], checks_file: Path) -> list[Drift]:
         """Store the checks that a successful playbook has written. Return what differs now, in any role.
@@ -85,9 +90,11 @@ class DriftRecords:
         }
         return self._ask("record", records)
 
-    def _ask(self, command: str, records: Mapping[str, object]) -> list[Drift]:
+    def _ask(self, command: str, inputs: Mapping[str, object]) -> list[Drift]:
+        """Send each named machine its input, and compare its response with the fingerprints."""
+
         def ask(node: Node) -> list[Drift]:
-            stdin = json.dumps(records[node.name]) if records else ""
+            stdin = json.dumps(inputs[node.name])
             result = self._nodes.send(node, ["trivet-agent", "drift", command], stdin, TIMEOUT_SECONDS)
             # Without an answer, as from an earlier agent, every role runs.
             response: Mapping[str, Any] = {}
@@ -95,12 +102,13 @@ class DriftRecords:
                 response = self._nodes.parse_response(result, ["drift", command])
             return list(self._compare(node.name, response))
 
-        return [drift for found in self._nodes.in_parallel(ask, self._machines) for drift in found]
+        machines = [node for node in self._nodes.environment.machines if node.name in inputs]
+        return [drift for found in self._nodes.in_parallel(ask, machines) for drift in found]
 
     def _compare(self, node: str, response: Mapping[str, Any]) -> Iterator[Drift]:
         for role, fingerprint in self._fingerprints.items():
             if fingerprint is None:
-                yield Drift(role, node, "the inputs include a lookup, or a role of your own")
+                yield Drift(role, node, "the inputs include a lookup, or files of your own")
             elif role not in response:
                 yield Drift(role, node, "no earlier converge is recorded")
             elif response[role]["inputs"] != fingerprint:

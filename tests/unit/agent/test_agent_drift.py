@@ -92,3 +92,10 @@ def test_units_are_compared_with_their_desired_state(record, monkeypatch):
 def test_unreadable_record_is_empty(record, content):
     drift.RECORD.write_text(content)
     assert drift.run_check(None, {}) == {}
+
+
+@pytest.mark.parametrize(("forgotten", "left"), [(["web", "grid"], ["database"]), ([], [])])
+def test_forgotten_roles_are_not_reported(record, forgotten, left):
+    record(web=[], database=[])
+    drift.run_forget(Mock(roles=forgotten), {})
+    assert list(drift.run_check(None, {})) == left

@@ -38,6 +38,7 @@ def differing(one, other):
         ({"haproxy_queue_timeout_seconds": 5}, {"haproxy"}),
         ({"database_extra_settings": {"a": 1}}, {"database"}),
         ({"store_database_name": "other"}, {"application"}),
+        ({"php_fpm_extensions": ["gmp"]}, {"base", "php_fpm"}),
         # Read by plugins, or of unknown use.
         ({"cache_enabled": True}, TAGS),
         ({"database_port": 3307}, TAGS),
@@ -65,6 +66,8 @@ def test_group_membership_affects_every_role(of):
         ({}, set()),
         ({"haproxy_queue_timeout_seconds": "{{ lookup('env', 'QUEUE') }}"}, {"haproxy"}),
         ({"haproxy_queue_timeout_seconds": "{{ lookup('trivet.commerce.contract', 'nginx_port') }}"}, set()),
+        ({"haproxy_cdn_secrets": ["{{\nlookup ('file', 'a') }}"]}, {"haproxy"}),
+        ({"store_source": "/home/shop"}, {"application"}),
         ({"my_own": "{{ query('file', 'a') }}"}, TAGS),
         ({"trivet_application": {"role": "my_shop"}}, {"application"}),
         ({"php_source": {"key_file": "missing.asc"}}, {"base"}),

@@ -10,12 +10,13 @@ from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
 from trivet.api import converge
 from trivet.changes.run.tracked_run import TrackedRun
-from trivet.errors import InputError
+from trivet.errors import InputError, PlaybookError
 from trivet.machines.ansible import secrets
 from trivet.machines.ansible.playbook import PlaybookResult
 from trivet.machines.doctor import Examination, Problem
@@ -69,6 +70,9 @@ class World:
     def check(self) -> list[Drift]:
         return self.drift.pop(0) if self.drift else []
 
+    def forget(self, tags: Sequence[str]) -> None:
+        self.forgotten = tags
+
     def record(self, tags: Sequence[str], _checks: Path) -> list[Drift]:
         self.recorded_tags.append(tags)
         return self.check()
@@ -107,6 +111,7 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> World:
     monkeypatch.setattr(converge_module, "ensure_secrets", lambda *_given, **_options: world.done.append("secrets"))
     monkeypatch.setattr(converge_module, "check_secrets", lambda _environment: world.done.append("checked"))
     monkeypatch.setattr(converge_module, "run_playbook", world.playbook)
+    monkeypatch.setattr(converge_module, "has_every_secret", lambda _environment: False)
     monkeypatch.setattr(converge_module, "DriftRecords", lambda *_given: world)
     monkeypatch.setattr(converge_module, "track_run", world.recorded)
     monkeypatch.setattr(converge_module, "examine", lambda *_nodes, **_options: Examination("shop", world.problems))
@@ -287,3 +292,11 @@ def test_check_mode_records_nothing(world: World) -> None:
     world.agents, world.drift = 3, [[Drift("nginx", "shop-1", "differs")]]
     converge(world.environment, check=True)
     assert (world.options["tags"], world.recorded_tags) == (["nginx"], [])
+
+
+def test_roles_of_a_failed_playbook_are_no_longer_recorded(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    world.agents, world.drift = 3, [[Drift("solr", "shop-1", "differs")]]
+    monkeypatch.setattr(converge_module, "run_playbook", Mock(side_effect=PlaybookError("Solr does not respond")))
+    with pytest.raises(PlaybookError):
+        converge(world.environment)
+    assert (world.forgotten, world.recorded_tags) == (["solr"], [])

@@ -231,8 +231,7 @@ class Lease:
 
     def _release(self, owner: str = "") -> None:
         argv = ["trivet-agent", "lease", "release", "--owner", owner or self._owner]
-        for node in self._nodes.environment.nodes:
-            self._nodes.run(node, argv, timeout=10)
+        self._nodes.run_on(self._nodes.environment.nodes, argv, timeout=10)
 
 
 def _owners(node_votes: Mapping[str, Holder]) -> dict[str, str]:

@@ -27,9 +27,11 @@ from trivet.paths import collection_root
 
 APPLICATION = "application"
 COLLECTION = "trivet.commerce."
+CONTROLLER_PATHS = ("store_source",)
+"""Variables that name files which a role reads from the controller in every run."""
 _WORD = re.compile(r"\w+")
 _INCLUDED_ROLE = re.compile(r"name: \"?trivet\.commerce\.(\w+)")
-_VOLATILE = re.compile(r"\b(?:(?:lookup|query|q)\((?!.{1,2}trivet\.commerce\.contract)|now\(|random\b|vars\[|vars\.)")
+_VOLATILE = re.compile(r"\b(?:(?:lookup|query|q|now)\s*\((?!\W*trivet\.commerce\.contract)|random\b|vars\s*[\[.])")
 """Template expressions whose result can change while the inventory does not, or that compute a variable's name."""
 
 
@@ -41,7 +43,7 @@ def role_fingerprints(environment: Environment, tags: Iterable[str]) -> dict[str
     for host, variables in hosts.items():
         for name, value in variables.items():
             values[name][host] = value
-    texts = {name: json.dumps(value, sort_keys=True) for name, value in values.items()}
+    texts = {name: " ".join(_strings(value)) for name, value in values.items()}
     roles = _Roles(collection_root() / "roles")
     mentions = {name: set(_WORD.findall(texts.get(name, "") + roles.definitions.get(name, ""))) for name in texts}
     mentions |= {name: set(_WORD.findall(text)) for name, text in roles.definitions.items() if name not in texts}
@@ -53,12 +55,27 @@ def role_fingerprints(environment: Environment, tags: Iterable[str]) -> dict[str
         keys = _signing_keys(environment, hosts.values()) if tag == "base" else []
         if role is None or keys is None:
             return None
-        inputs = {name: texts[name] for name in _reachable(shared | roles.words(role), mentions) if name in texts}
-        if any("{" in text[1:] and _VOLATILE.search(text) for text in inputs.values()):
+        words = shared | roles.words(role) | (_playbook_words() if tag == "base" else set())
+        inputs = {name: values[name] for name in _reachable(words, mentions) if name in texts}
+        if any(name in CONTROLLER_PATHS or ("{" in texts[name] and _VOLATILE.search(texts[name])) for name in inputs):
             return None
         return hashlib.sha256(json.dumps([common, keys, inputs], sort_keys=True).encode()).hexdigest()
 
     return {tag: fingerprint(tag) for tag in tags}
+
+
+def _strings(value: object) -> Iterator[str]:
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, dict | list):
+        for item in [*value, *value.values()] if isinstance(value, dict) else value:
+            yield from _strings(item)
+
+
+def _playbook_words() -> set[str]:
+    """Return the words of the playbooks, which make ``base`` install the packages of every role."""
+    paths = (collection_root() / "playbooks" / name for name in ("site.yml", "web/configure.yml"))
+    return {word for path in paths for word in _WORD.findall(path.read_text(encoding="utf-8"))}
 
 
 def _signing_keys(environment: Environment, hosts: Iterable[Mapping[str, Any]]) -> list[str] | None:
@@ -92,7 +109,7 @@ class _Roles:
             self._texts[role] += text
             if kind in ("defaults", "vars"):
                 for name, value in (yaml.load(text, Loader=yaml.CSafeLoader) or {}).items():
-                    self.definitions[name] += f" {value}"
+                    self.definitions[name] += " ".join(["", *_strings(value)])
 
     def words(self, role: str) -> set[str]:
         """Return the words in a role and in the roles that it includes."""

@@ -13,6 +13,7 @@ from typing import Any
 import yaml
 
 from trivet.errors import InputError, TrivetError
+from trivet.machines.ansible.inventory import inventory_listing
 from trivet.machines.ansible.settings import QUIET, ansible_environment, ansible_executable
 from trivet.machines.ansible.yaml_writer import Loader, dump_yaml
 from trivet.model.environment import Environment
@@ -48,6 +49,13 @@ def has_secrets(environment: Environment) -> bool:
     path = secrets_file(environment)
     # The vault may have been written after the environment was loaded. Decrypting it is slow, so check it last.
     return path.exists() and not (_has_only_variables(environment.variables) and _has_only_variables(read_vault(path)))
+
+
+def has_every_secret(environment: Environment) -> bool:
+    """Return whether no secret is missing. This reads the cached inventory, which is faster than the vault."""
+    hosts = inventory_listing(environment.inventory)["_meta"]["hostvars"] if secrets_file(environment).exists() else {}
+    present = hosts.get(environment.nodes[0].name, {}).get("trivet_secrets")
+    return isinstance(present, dict) and all(map(present.get, secret_names(environment)))
 
 
 def _has_only_variables(content: Mapping[str, Any]) -> bool:

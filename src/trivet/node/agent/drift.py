@@ -44,6 +44,8 @@ def add_commands(subparsers: Subparsers) -> None:
     commands = add_group(subparsers, "drift", "compare this node with its last converge")
     add_command(commands, "check", run_check, "list each role's fingerprint and differences")
     add_command(commands, "record", run_record, "store the roles' checks from standard input, then check")
+    forget = add_command(commands, "forget", run_forget, "remove roles from the record; by default, all")
+    forget.add_argument("roles", nargs="*")
 
 
 def run_check(_args: argparse.Namespace, _config: Config) -> Response:
@@ -59,6 +61,12 @@ def run_record(_args: argparse.Namespace, _config: Config) -> Response:
         check["output"] = outputs[check["script"]]
     replace_file(RECORD, json.dumps(roles), PRIVATE, sync=False)
     return _report(roles, outputs)
+
+
+def run_forget(args: argparse.Namespace, _config: Config) -> Response:
+    roles = {name: role for name, role in _read().items() if args.roles and name not in args.roles}
+    replace_file(RECORD, json.dumps(roles), PRIVATE, sync=False)
+    return {"roles": sorted(roles)}
 
 
 def _read() -> dict[str, Any]:

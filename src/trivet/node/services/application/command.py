@@ -327,7 +327,9 @@ def run_sync(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
 def run_synced(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Check without changing anything. The response is the same for every deployed release."""
     node = NodeConfig.from_mapping(config)
-    if wanted := Store(node).recorded():
+    if wanted := (store := Store(node)).recorded():
+        if packages := php_packages.missing([wanted, *store.kept()], InventoryPhp.read(node)):
+            raise AgentError(f"{node.name} lacks {', '.join(packages)}")
         units = [app.unit for app in wanted.together]
         units += [workers.unit_of(app, worker) for app in wanted.together for worker in app.workers]
         is_unpacked = {app.release for app in wanted.together} <= set(releases.list_names())
