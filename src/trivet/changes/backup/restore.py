@@ -22,7 +22,7 @@ from trivet.changes.backup.backups import (
     require_backups,
 )
 from trivet.changes.deploy.steps import DeploySteps
-from trivet.changes.rollout.plan import Refusal, refusal_data
+from trivet.changes.rollout.plan import Refusal
 from trivet.changes.run.events import Listener, RunStarted, StepEnded, StepStarted, progress_logger
 from trivet.changes.run.remote import parse_or_halt, query_reachable
 from trivet.changes.run.tracked_run import TrackedRun, track_run
@@ -124,7 +124,7 @@ class RestorePlan:
             "steps": [{"step": name, "what": what} for name, what in self.steps.items()],
             "customers": self.customers,
             "kept": self.kept,
-            "refusals": refusal_data(self.refusals),
+            "refusals": [{"reason": item.reason, "next": item.next_command} for item in self.refusals],
         }
 
 

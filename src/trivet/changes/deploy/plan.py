@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
 
-from trivet.changes.rollout.plan import Refusal, describe_unfinished, refusal_data
+from trivet.changes.rollout.plan import Refusal, describe_unfinished
 from trivet.node.agent.journal import OPEN_STATES
 from trivet.node.specs.application import STEPS
 
@@ -128,7 +128,7 @@ class DeployPlan:
             },
             "nodes": [{"name": name, "reason": "serves the application"} for name in self.nodes],
             "steps": [{"step": step.value, "what": WHAT_HAPPENS[step]} for step in self.steps],
-            "refusals": refusal_data(self.refusals),
+            "refusals": [{"reason": item.reason, "next": item.next_command} for item in self.refusals],
             "warnings": list(self.warnings),
         }
 

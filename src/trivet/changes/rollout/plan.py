@@ -63,10 +63,6 @@ class Refusal:
     next_command: str | None = None
 
 
-def refusal_data(refusals: Iterable[Refusal]) -> list[dict[str, str | None]]:
-    return [{"reason": item.reason, "next": item.next_command} for item in refusals]
-
-
 def describe_unfinished(journal: Mapping[str, Any]) -> str:
     """Describe an unfinished change, given its journal summary, as the reason for a refusal."""
     summary = journal["change"].get("summary", "change")
@@ -151,7 +147,7 @@ class Plan:
                 for step in self.steps
             ],
             "expected_seconds": self.seconds,
-            "refusals": refusal_data(self.refusals),
+            "refusals": [{"reason": item.reason, "next": item.next_command} for item in self.refusals],
             "warnings": list(self.warnings),
         }
 
