@@ -38,7 +38,7 @@ def differing(one, other):
         ({"haproxy_queue_timeout_seconds": 5}, {"haproxy"}),
         ({"database_extra_settings": {"a": 1}}, {"database"}),
         ({"store_database_name": "other"}, {"application"}),
-        ({"php_fpm_extensions": ["gmp"]}, {"base", "php_fpm"}),
+        ({"php_fpm_extensions": ["gmp"]}, {"application", "base", "php_fpm"}),
         # Read by plugins, or of unknown use.
         ({"cache_enabled": True}, TAGS),
         ({"database_port": 3307}, TAGS),

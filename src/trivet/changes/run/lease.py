@@ -231,7 +231,8 @@ class Lease:
 
     def _release(self, owner: str = "") -> None:
         argv = ["trivet-agent", "lease", "release", "--owner", owner or self._owner]
-        self._nodes.run_on(self._nodes.environment.nodes, argv, timeout=10)
+        for node in self._nodes.environment.nodes:
+            self._nodes.run(node, argv, timeout=10)
 
 
 def _owners(node_votes: Mapping[str, Holder]) -> dict[str, str]:
