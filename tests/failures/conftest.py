@@ -25,7 +25,7 @@ def lab() -> LabState:
 def environment(lab: LabState, request: pytest.FixtureRequest) -> Environment:
     """The environment, once it is healthy."""
     if request.session.testsfailed and not healthy(lab.name):
-        pytest.skip("a failed test has left the lab unhealthy")
+        pytest.fail("a failed test has left the lab unhealthy")
     wait_until_healthy(lab.name)
     return Environment.load(lab.name)
 
