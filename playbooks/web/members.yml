@@ -38,6 +38,11 @@
         name: trivet.commerce.database
         tasks_from: configure
 
+    - name: Record the number of web nodes, from which the agent computes that limit after a resize
+      ansible.builtin.include_role:
+        name: trivet.commerce.agent
+        tasks_from: sizing
+
     - name: Update the MariaDB accounts for HAProxy health checks
       ansible.builtin.include_role:
         name: trivet.commerce.database

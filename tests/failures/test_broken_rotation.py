@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import os
+import shlex
 import shutil
 import stat
 import subprocess
@@ -123,17 +124,16 @@ def test_survives_a_state_transfer_a_full_disk_and_a_network_loss(
         loses_its_network(run)
 
     def needs_a_whole_transfer(run: Run) -> None:
-        node = run.until("step begins", step="start")["node"]
-        on(node, "rm -f /var/lib/mysql/grastate.dat /var/lib/mysql/gvwstate.dat /var/lib/mysql/galera.cache")
+        node = run.until("step begins", step="drain")["node"]
+        at_next_boot(node, "cd /var/lib/mysql && rm -f grastate.dat gvwstate.dat galera.cache")
         run.until("step ends", node=node, step="soak")
         transfers.append(on(node, "journalctl -b --no-pager"))
 
     def has_no_room(run: Run) -> None:
-        # Set the limit early: it rescans the storage pool, which can take longer than the start step.
-        node = run.until("step begins", step="stop")["node"]
+        # Set the limit early: it rescans the storage pool, which can take longer than the stop step.
+        node = run.until("step begins", step="hand over")["node"]
         LabFaultInjector(lab, SettingValues()).limit_disk(node, ROOM_MIB)
-        run.until("step begins", node=node, step="start")
-        assert "quota exceeded" in on(node, "dd if=/dev/zero of=/ballast bs=1M count=4096 2>&1; true")
+        at_next_boot(node, "dd if=/dev/zero of=/ballast bs=1M count=4096; cat /dev/zero >>/ballast")
         halted(run, node, "start", "quota exceeded")
         LabFaultInjector(lab, SettingValues()).limit_disk(node, None)
         on(node, "rm -f /ballast")
@@ -150,6 +150,17 @@ def test_survives_a_state_transfer_a_full_disk_and_a_network_loss(
     report = measure(environment, work)
     assert "mariabackup SST completed on joiner" in transfers[0]
     check(report, lab, size, "SST instead of IST; disk full; the runner loses its network for 60 s")
+
+
+def at_next_boot(node: str, script: str) -> None:
+    """Run a script once, before the node sizes and starts its services."""
+    unit = "/etc/systemd/system/fault.service"
+    link = "/etc/systemd/system/sysinit.target.wants/fault.service"
+    text = (
+        "[Unit]\nDefaultDependencies=no\nAfter=local-fs.target\nBefore=trivet-sizing.service\n"
+        f"[Service]\nType=oneshot\nExecStart=-/bin/sh -c 'rm {link}; {script}'\n"
+    )
+    on(node, f"printf %s {shlex.quote(text)} >{unit} && ln -s {unit} {link}")
 
 
 def with_network_lost(lab: LabState, seconds: float) -> None:
@@ -177,7 +188,7 @@ def test_halts_and_rolls_back_when_another_node_dies(environment: Environment, l
 
     def work() -> None:
         run = Run("upscale", lab.name, "--size", size, "--yes")
-        node = run.until("step begins", step="start")["node"]
+        node = run.until("step begins", step="resize")["node"]
         dead = next(other.name for other in lab.nodes if other.name != node)
         incus("stop", "--force", dead)
         halted(run, dead)

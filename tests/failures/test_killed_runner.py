@@ -16,7 +16,7 @@ from trivet.machines.lab import LabState
 from trivet.node.common.wait import wait_until
 
 KILLED_IN = (
-    {"drain": 0.3, "stop": 3.0, "start": 20.0}
+    {"drain": 0.3, "stop": 3.0, "start": 4.0}
     | {"hand over": 0.1, "resize": 3.0, "undrain": 2.0}
     | {"gateway": 1.0, "gate": 2.0, "soak": 3.0}
 )

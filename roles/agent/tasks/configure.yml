@@ -24,6 +24,9 @@
       - reload: "{{ 'trivet-heal' if __agent_heals else '' }}"
   no_log: true
 
+- name: Record the node's size
+  ansible.builtin.import_tasks: sizing.yml
+
 - name: Compile the agent and create the observer user
   trivet.commerce.reload:
     services:

@@ -27,3 +27,12 @@ __agent_observer_files:
     dest: /etc/sysusers.d/trivet-observer.conf
   - content: "{{ agent_observer_keys | map('regex_replace', '^', 'restrict ') | join('\n') }}\n"
     dest: "{{ __agent_observer_home }}/.ssh/authorized_keys"
+
+# The variables whose defaults follow the node's size, and the PHP settings that replace two of them.
+__agent_sized_variables:
+  [cache_memory_mib, database_applier_threads, database_buffer_pool_mib, database_gcache_mib, database_max_connections, haproxy_maxconn,
+   haproxy_threads, haproxy_web_server_maxconn, php_fpm_max_children, php_fpm_opcache_mib, php_fpm_opcache_strings_mib,
+   rabbitmq_memory_limit_mib, rabbitmq_wal_max_mib, redis_cache_maxmemory_mib, redis_session_maxmemory_mib, search_cpus, search_heap_mib]
+__agent_sized_php_settings:
+  opcache.memory_consumption: php_fpm_opcache_mib
+  opcache.interned_strings_buffer: php_fpm_opcache_strings_mib

@@ -12,10 +12,14 @@ __search_disabled: "/var/lib/trivet/disabled-units/{{ search_engine }}"
 __search_formed: "/var/lib/{{ search_engine }}/trivet-cluster"
 # On tmpfs, so the list of initial nodes never survives a reboot.
 __search_formation: /run/trivet-search.env
-# Exists from tasks/start_async.yml until tasks/start.yml completes. Its settings apply only to that start.
+# Exists from tasks/start_async.yml until tasks/start.yml completes.
 __search_begun: "/run/systemd/system/{{ __search_unit }}.d/trivet-begun.conf"
 __search_package_cache: /var/cache/trivet
 __search_keyring: /etc/apt/keyrings/trivet-search.asc
+
+# Prefixes that turn a line into a comment on larger nodes. The line stays, so that the agent can switch it after a resize.
+__search_if_small: "{{ '' if search_heap_mib | int < 1024 else '#' }}"
+__search_if_one_cpu: "{{ '' if search_cpus | int == 1 else '#' }}"
 
 __search_nodes: "{{ groups['trivet_nodes'] }}"
 __search_single: "{{ __search_nodes | length == 1 }}"

@@ -6,6 +6,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from trivet.errors import InputError
+from trivet.node.specs.sizing import sizing
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,11 +48,8 @@ def matches_size(cpus: int, memory_mib: int, size: Size) -> bool:
 
 
 def session_memory_mib(memory_mib: int) -> int:
-    """Return the memory limit of the Redis session store, in MiB, for a node with this much memory.
-
-    Must match ``redis_session_maxmemory_mib`` in plugins/filter/sizing.py, which a test checks.
-    """
-    return max(64, memory_mib // 24)
+    """Return the memory limit of the Redis session store, in MiB, for a node with this much memory."""
+    return sizing({"cpus": 1, "memory_mib": memory_mib})["redis_session_maxmemory_mib"]
 
 
 def size_named(name: str) -> Size:

@@ -3,29 +3,27 @@
 
 from __future__ import annotations
 
-import importlib.util
-from pathlib import Path
-
 import pytest
 from ansible.errors import AnsibleFilterError
+from ansible.plugins.loader import init_plugin_loader
 from hypothesis import given
 from hypothesis import strategies as st
 
 from trivet.model.size import session_memory_mib
+from trivet.node.specs.sizing import php_children
+from trivet.paths import collections_path
 
-SOURCE = Path(__file__).resolve().parents[3] / "plugins" / "filter" / "sizing.py"
-specification = importlib.util.spec_from_file_location("sizing", SOURCE)
-assert specification and specification.loader
-module = importlib.util.module_from_spec(specification)
-specification.loader.exec_module(module)
+init_plugin_loader(collections_path().split(":"))
+
+from ansible_collections.trivet.commerce.plugins.filter import sizing as module
 
 
 def test_php_children_follow_the_platform_rule() -> None:
     # (memory − 70) ÷ 45, rounded up; at least 2; from 25 on at most 5 × vCPU, but never below 25.
-    assert module.php_children(70 + 45 * 10, 2) == 10
-    assert module.php_children(71, 2) == 2
-    assert module.php_children(70 + 45 * 100, 8) == 40
-    assert module.php_children(70 + 45 * 30, 2) == 25
+    assert php_children(70 + 45 * 10, 2) == 10
+    assert php_children(71, 2) == 2
+    assert php_children(70 + 45 * 100, 8) == 40
+    assert php_children(70 + 45 * 30, 2) == 25
 
 
 @given(st.integers(1, 64), st.integers(1024, 262144), st.sampled_from([1, 3]))

@@ -14,6 +14,7 @@ from tests.unit.environments import environment
 from tests.unit.rollout.simulation import change_of
 from trivet.changes.rollout import steps as steps_module
 from trivet.changes.rollout.change import Kind
+from trivet.changes.rollout.lifecycle import AgentLifecycle
 from trivet.changes.rollout.priorities import DedicatedCores
 from trivet.changes.rollout.services import database as turn
 from trivet.changes.rollout.steps import NodeSteps
@@ -135,6 +136,7 @@ def hand_over(monkeypatch: pytest.MonkeyPatch, agents: Agents) -> None:
 
 def stop(monkeypatch: pytest.MonkeyPatch, agents: Agents) -> None:
     monkeypatch.setattr(steps_module, "provider_for", lambda *_args: None)
+    monkeypatch.setattr(AgentLifecycle, "attempt", lambda *_args: False)
     monkeypatch.setattr(
         steps_module, "run_playbook", lambda _environment, playbook, **_options: agents.told.append(f"play {playbook}")
     )

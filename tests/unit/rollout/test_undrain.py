@@ -15,6 +15,7 @@ from tests.unit.environments import environment
 from tests.unit.rollout.simulation import change_of
 from trivet.changes.rollout import steps as steps_module
 from trivet.changes.rollout.change import Kind
+from trivet.changes.rollout.lifecycle import AgentLifecycle
 from trivet.changes.rollout.services.gateway import GatewayMove
 from trivet.changes.rollout.steps import NodeSteps
 from trivet.errors import ChangeHalted, RemoteError, TrivetError
@@ -56,6 +57,7 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
     monkeypatch.setattr(steps_module, "provider_for", lambda *_args: made)
     monkeypatch.setattr(GatewayMove, "come_home", lambda _move, home: made.told.append(f"{home.name} address home"))
     monkeypatch.setattr(GatewayMove, "settle", lambda _move, node: made.told.append(f"{node.name} settled"))
+    monkeypatch.setattr(AgentLifecycle, "attempt", lambda *_args: False)
     monkeypatch.setattr(
         steps_module, "run_playbook", lambda _at, name, variables, **_how: made.told.append(f"{name} {variables}")
     )

@@ -47,7 +47,7 @@ STEP_DESCRIPTIONS: Mapping[Step, str] = {
     Step.UPGRADE: "upgrade Debian in place while the services are stopped, then reboot",
     Step.REBOOT: "stop and start the machine through the provider",
     Step.REPLACE: "delete the machine, then create and set up a new one",
-    Step.START: "configure the services for the machine's resources, start them and rejoin their clusters",
+    Step.START: "start the services, configured for the machine's resources, and rejoin their clusters",
     Step.GATE: "wait until all of the node's services except search are healthy; otherwise halt the rollout",
     Step.UNDRAIN: "send traffic to the node again",
     Step.SOAK: "move the gateway address back, rejoin the search cluster, and check health under load",

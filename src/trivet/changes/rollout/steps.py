@@ -19,6 +19,7 @@ from trivet.changes.rollout.cluster_state import (
     exclude_services,
     node_problems,
 )
+from trivet.changes.rollout.lifecycle import AgentLifecycle
 from trivet.changes.rollout.priorities import CorePriorities, DedicatedCores
 from trivet.changes.rollout.service_hooks import (
     AFTER_UNDRAIN_SERVICES,
@@ -129,6 +130,7 @@ class NodeSteps:
         self._hooks = enabled_hooks(environment)
         balancer = environment.balancer
         self._has_configured = False
+        self._by_agent = AgentLifecycle(self._context, change)
         self._gateway = BalancerMembership(nodes, balancer, log) if balancer else GatewayMove(nodes, owner, log)
 
     @cached_property
@@ -214,7 +216,8 @@ class NodeSteps:
         self._gateway.settle(self._node)
         for hooks in self._hooks_of(BEFORE_STOP_SERVICES):
             hooks.before_stop(self._context)
-        self._playbook("rotation/stop.yml", rotation_owner=self._owner)
+        if not self._by_agent.attempt("stop"):
+            self._playbook("rotation/stop.yml", rotation_owner=self._owner)
 
     def resize(self) -> None:
         self._power_off()
@@ -298,9 +301,10 @@ class NodeSteps:
             )
 
     def start(self) -> None:
-        """Configure the services for the machine's current resources, and start them."""
-        self._playbook("rotation/start.yml", rotation_behind=list(LATE_SERVICES))
-        self._has_configured = True
+        """Start the services, configured for the machine's current resources."""
+        if not self._by_agent.attempt("start"):
+            self._playbook("rotation/start.yml", rotation_behind=list(LATE_SERVICES))
+            self._has_configured = True
         for hooks in self._hooks_of(LOOK_AHEAD_SERVICES):
             hooks.look_ahead(self._context)
 
@@ -381,7 +385,8 @@ class NodeSteps:
 
     def _join_late_services(self) -> None:
         """Wait for the late-starting services, warm them up and undrain them."""
-        self._playbook("rotation/join.yml", rotation_configured=self._has_configured)
+        if not self._by_agent.attempt("join"):
+            self._playbook("rotation/join.yml", rotation_configured=self._has_configured)
         for hooks in self._hooks_of(LATE_SERVICES):
             hooks.warm(self._context)
         self._nodes.agent(self._node, "undrain", "all")

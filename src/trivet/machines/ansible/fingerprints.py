@@ -22,6 +22,7 @@ import yaml
 from trivet.errors import InputError
 from trivet.machines.ansible.inventory import inventory_listing
 from trivet.model import Environment, package_sources
+from trivet.node.specs import sizing
 from trivet.node.specs.registry import SETTINGS
 from trivet.paths import collection_root
 
@@ -31,6 +32,7 @@ CONTROLLER_PATHS = ("store_source",)
 """Variables that name files which a role reads from the controller in every run."""
 _WORD = re.compile(r"\w+")
 _INCLUDED_ROLE = re.compile(r"name: \"?trivet\.commerce\.(\w+)")
+_SIZED = re.compile("|".join(("trivet_sizing", "memtotal_mb", "processor_nproc", *sizing.VARIABLES)))
 _VOLATILE = re.compile(r"\b(?:(?:lookup|query|q|now)\s*\((?!\W*trivet\.commerce\.contract)|random\b|vars\s*[\[.])")
 """Template expressions whose result can change while the inventory does not, or that compute a variable's name."""
 
@@ -47,7 +49,9 @@ def role_fingerprints(environment: Environment, tags: Iterable[str]) -> dict[str
     roles = _Roles(collection_root() / "roles")
     mentions = {name: set(_WORD.findall(texts.get(name, "") + roles.definitions.get(name, ""))) for name in texts}
     mentions |= {name: set(_WORD.findall(text)) for name, text in roles.definitions.items() if name not in texts}
-    shared = texts.keys() - (roles.definitions.keys() - {*SETTINGS, *package_sources.SETTINGS})
+    private = roles.definitions.keys() - {*SETTINGS, *package_sources.SETTINGS}
+    # Roles read a node's real size, not the inventory's.
+    shared = texts.keys() - private - {"trivet_size"}
     common = [_product_digest(), metadata.version("ansible-core"), listing]
 
     def fingerprint(tag: str) -> str | None:
@@ -62,6 +66,19 @@ def role_fingerprints(environment: Environment, tags: Iterable[str]) -> dict[str
         return hashlib.sha256(json.dumps([common, keys, inputs], sort_keys=True).encode()).hexdigest()
 
     return {tag: fingerprint(tag) for tag in tags}
+
+
+def size_expressions(environment: Environment) -> list[str]:
+    """Return the inventory's variables that are computed from a node's size. Only Ansible can evaluate them."""
+    hosts = inventory_listing(environment.inventory)["_meta"]["hostvars"].values()
+    return sorted(
+        {
+            name
+            for variables in hosts
+            for name, value in variables.items()
+            if name != "trivet_sizing" and any("{" in text and _SIZED.search(text) for text in _strings(value))
+        }
+    )
 
 
 def _strings(value: object) -> Iterator[str]:

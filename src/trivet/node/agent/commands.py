@@ -22,6 +22,8 @@ MODULES = {
     "undrain": "agent.drain",
     "lease": "agent.lease",
     "units": "agent.units",
+    "services": "agent.lifecycle",
+    "sizing": "agent.sizing",
     "flags": "agent.flags",
     "journal": "agent.journal",
     "events": "agent.events",

@@ -15,7 +15,7 @@ import pwd
 import stat
 import subprocess
 import sys
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
@@ -69,6 +69,29 @@ def run_forget(args: argparse.Namespace, _config: Config) -> Response:
     return {"roles": sorted(roles)}
 
 
+def configuration_state() -> Response:
+    """Return each role's fingerprint and its changed files in /etc. Needs no service and no mount."""
+    return {
+        name: {
+            "inputs": role["inputs"],
+            "changed": [
+                check["name"]
+                for check in role["checks"]
+                if check["kind"] == "file" and check["name"].startswith("/etc/") and not _path_holds(check)
+            ],
+        }
+        for name, role in _read().items()
+    }
+
+
+def accept_rewritten(digests: Mapping[tuple[str, str], str]) -> None:
+    """Record new contents of files. The keys are a path and its previous SHA-256, so earlier drift stays visible."""
+    if roles := _read():
+        for check in _checks(roles, ["file"]):
+            check["sha256"] = digests.get((check["name"], check["sha256"]), check["sha256"])
+        replace_file(RECORD, json.dumps(roles), PRIVATE, sync=False)
+
+
 def _read() -> dict[str, Any]:
     with suppress(OSError, ValueError):
         if isinstance(roles := json.loads(RECORD.read_bytes()), dict):
@@ -88,10 +111,7 @@ def _report(roles: dict[str, Any], outputs: dict[str, str | None]) -> Response:
             return check["output"] is not None and check["output"] == outputs[check["script"]]
         if check["kind"] in UNIT_STATES:
             return any(state in UNIT_STATES[check["kind"]] for state in units[check["name"]])
-        try:
-            return _path_matches(check)
-        except (OSError, KeyError):
-            return False
+        return _path_holds(check)
 
     return {
         name: {
@@ -126,6 +146,13 @@ def _unit_states(units: list[str]) -> dict[str, list[str]]:
     blocks = run_command(command, TIMEOUT_SECONDS).stdout.strip().split("\n\n")
     states = ([line.partition("=")[2] for line in block.splitlines()] for block in blocks)
     return dict(zip(units, states, strict=True))
+
+
+def _path_holds(check: Check) -> bool:
+    try:
+        return _path_matches(check)
+    except (OSError, KeyError):
+        return False
 
 
 def _path_matches(check: Check) -> bool:

@@ -77,6 +77,11 @@ HEAL_FILE = Place(
     default=Path("/etc/trivet/heal.json"),
     what="0600, written by role `agent`: the healers' secret, check intervals and alert receivers",
 )
+SIZING_FILE = Place(
+    name="sizing_file",
+    default=Path("/etc/trivet/sizing.json"),
+    what="the size that the services are configured for, and the sized variables that the inventory sets",
+)
 AGENT_PROGRAM = Place(name="agent_program", default=Path("/usr/local/bin/trivet-agent"), what="the agent")
 AGENT_ARCHIVE = Place(
     name="agent_archive",
@@ -132,6 +137,7 @@ SPEC = ServiceSpec(
     places=(
         NODE_FILE,
         HEAL_FILE,
+        SIZING_FILE,
         PENDING_RELOAD_DIRECTORY,
         PENDING_RESTART_DIRECTORY,
         AGENT_PROGRAM,

@@ -94,6 +94,16 @@ def wait_until_allocated(config: Mapping[str, Any], seconds: float, index: str =
         return False
 
 
+def has_joined(node: NodeConfig) -> bool:
+    """Return whether the local engine is in a cluster that has a manager."""
+    try:
+        server = (node.address, node.terms[HTTP_PORT])
+        response = _exchange(server, "GET", "/_cluster/state/master_node?master_timeout=5s", None, 15)
+        return response.status == OK and json.loads(response.body)["cluster_uuid"] != "_na_"
+    except (OSError, ValueError):
+        return False
+
+
 def run_flush(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Flush all indices, so that a restarted node has less of the translog to replay."""
     shards = request(config, "POST", "/_flush").get("_shards", {})
