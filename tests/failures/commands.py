@@ -35,7 +35,7 @@ def trivet(*words: str, timeout: float = 900) -> subprocess.CompletedProcess[str
 
 def healthy(env: str) -> bool:
     """Return whether `trivet status` reports a healthy environment."""
-    return subprocess.run(["trivet", "status", env], capture_output=True, timeout=120).returncode == 0
+    return subprocess.run(["trivet", "status", env, "--fresh"], capture_output=True, timeout=120).returncode == 0
 
 
 def incus(*words: str) -> str:

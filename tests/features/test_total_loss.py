@@ -67,7 +67,7 @@ def test_restores_unusual_data_on_new_machines(lab):
     on(first, f"rm -rf {TREE}")
     incus("exec", first, "--", "python3", "-c", FILES)
     back_up(lab)
-    status = subprocess.run(["trivet", "status", lab.name, "--json"], capture_output=True, text=True).stdout
+    status = subprocess.run(["trivet", "status", lab.name, "--json", "--fresh"], capture_output=True, text=True).stdout
     assert "non-InnoDB tables: shop.counted, shop.log, shop.search" in status
     sql(first, "INSERT INTO shop.orders (email) VALUES ('after-the-backup@example.com')")
     wait_for_logs(first)

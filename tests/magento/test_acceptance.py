@@ -286,7 +286,7 @@ def test_a_dump_with_default_options_is_loaded(lab: ShopLab, products: list[Samp
 
 @pytest.mark.usefixtures("products")
 def test_an_upscale_fails_no_request_and_loses_no_order(lab: ShopLab) -> None:
-    wait_for(lambda: trivet("status", lab.name, succeeds=None).code == 0, 300, "a healthy cluster")
+    wait_for(lambda: trivet("status", lab.name, "--fresh", succeeds=None).code == 0, 300, "a healthy cluster")
     if load_environment(lab.name).size != "6":
         lab.change("upscale", "--size", "6")
     options = ("--size", "12", "--probe", "3", "--workload", "magento", "--yes", "--json")

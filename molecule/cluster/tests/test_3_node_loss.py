@@ -22,7 +22,9 @@ WRITTEN_MEANWHILE = (
 
 
 def status(lab: LabState) -> tuple[int, dict[str, object]]:
-    result = subprocess.run(["trivet", "status", lab.name, "--json"], capture_output=True, text=True, timeout=90)
+    result = subprocess.run(
+        ["trivet", "status", lab.name, "--json", "--fresh"], capture_output=True, text=True, timeout=90
+    )
     return result.returncode, json.loads(result.stdout)
 
 

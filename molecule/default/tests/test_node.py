@@ -45,6 +45,11 @@ def test_services_have_the_versions_of_the_debian_release(lab: LabState, nodes: 
     )
 
 
+def test_the_healer_returns_cached_facts(nodes: list[Host]) -> None:
+    facts = json.loads(nodes[0].check_output("trivet-agent collect --cached"))
+    assert "age_seconds" in facts and facts["web"]["proxied"]["status"] == 200
+
+
 def test_status_is_healthy(lab: LabState) -> None:
     result = subprocess.run(["trivet", "status", lab.name, "--json"], capture_output=True, text=True, timeout=90)
     report = json.loads(result.stdout)

@@ -509,14 +509,18 @@ class Environment:
 
     # Monitoring
 
-    def status(self) -> types.HealthReport:
-        """Check the health of every service on every node."""
-        with closing(self.watch()) as reports:
+    def status(self, *, fresh: bool = True) -> types.HealthReport:
+        """Check the health of every service on every node.
+
+        Args:
+            fresh: Collect all facts now. Otherwise a healthy report may use cached ones; see its ``age_seconds``.
+        """
+        with closing(self.watch(fresh=fresh)) as reports:
             return next(reports)
 
-    def watch(self, interval_seconds: float = 3.0) -> Generator[types.HealthReport, None, None]:
+    def watch(self, interval_seconds: float = 3.0, *, fresh: bool = True) -> Generator[types.HealthReport, None, None]:
         """Yield a health report now and after each interval, reusing the node connections."""
-        return operations.status.watch(self.description, interval_seconds)
+        return operations.status.watch(self.description, interval_seconds, fresh=fresh)
 
     def events(self, since: float) -> types.Timeline:
         """List the failures, repairs and changes of all nodes since a Unix timestamp."""

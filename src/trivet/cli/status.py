@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Iterable
 from contextlib import closing
@@ -31,6 +32,7 @@ def status(
     watch: Annotated[bool, typer.Option("--watch", help="Refresh until Ctrl-C.")] = False,
     interval: Annotated[float, typer.Option(help="Seconds between refreshes.", min=1)] = 3.0,
     json: Json = False,
+    fresh: Annotated[bool, typer.Option("--fresh", help="Collect all facts now; use no cached ones.")] = False,
 ) -> None:
     """Show the health of every service on every node.
 
@@ -45,7 +47,7 @@ def status(
         # For monitoring, an environment that cannot be loaded is unknown, not broken.
         error.exit_code = State.UNKNOWN.exit_code
         raise
-    with closing(environment.watch(interval)) as reports:
+    with closing(environment.watch(interval, fresh=fresh)) as reports:
         report = next(reports)
         if not watch:
             output.data(report.to_dict(), format_health(environment.description, report))
@@ -59,7 +61,7 @@ def status(
 
 
 def format_health(environment: model.Environment, report: HealthReport) -> Group:
-    """Format a table of services by node, followed by the unhealthy findings and the notes."""
+    """Format a table of services by node, followed by the unhealthy findings, the notes and the age of cached facts."""
     names = [node.name for node in environment.machines]
     table = Table("service", *names, "overall", title=f"{environment.name}: {report.state.value}")
     for service in report.services:
@@ -68,7 +70,8 @@ def format_health(environment: model.Environment, report: HealthReport) -> Group
     problems = _merge_findings(item for item in report.findings if item.state is not State.HEALTHY)
     lines = [line for item in problems for line in _finding_lines(item, item.state.value, COLOURS[item.state])]
     notes = [line for item in _merge_findings(report.notes) for line in _finding_lines(item, "note", "dim")]
-    return Group(table, *lines, *notes)
+    age = f"facts are up to {math.ceil(report.age_seconds)} s old; --fresh collects them again"
+    return Group(table, *lines, *notes, *([Text(age, style="dim")] if report.age_seconds else []))
 
 
 def _merge_findings(findings: Iterable[Finding]) -> list[Finding]:

@@ -12,8 +12,11 @@ from trivet.branches.variables import Variable
 from trivet.changes.run.runs import list_runs, read_run
 from trivet.console_backend.wire import Data
 from trivet.machines.ansible import load_environment
-from trivet.machines.remote import Nodes, observe
+from trivet.machines.remote import Nodes, observe_cached
 from trivet.metrics.read import Reader
+from trivet.model import Node
+from trivet.node.health.facts import reachable_nodes
+from trivet.node.services.files.facts import FilesFacts
 from trivet.node.specs import metrics
 from trivet.node.specs.backup import ENABLED
 from trivet.node.status.assess import HealthReport
@@ -74,6 +77,7 @@ class _NodeReader:
         self._environment = nodes.environment
         self._has_metrics = nodes.environment.terms[metrics.ENABLED]
         self._inventory_mtime = self._read_inventory_mtime()
+        self._heal_from: Node | None = None
 
     def outdated(self) -> bool:
         return self._inventory_mtime != self._read_inventory_mtime()
@@ -86,7 +90,7 @@ class _NodeReader:
     def read(self, topic: str) -> Any:
         readers: dict[str, Callable[[], Any]] = {
             "about": self._about,
-            "status": lambda: status_of(observe(self._nodes).verdict),
+            "status": self._status,
             "runs": lambda: [item.to_dict() for item in list_runs(self._nodes, MAX_RUNS)],
             "releases": self._releases,
             "backups": self._backups,
@@ -99,6 +103,13 @@ class _NodeReader:
 
     def journal(self, run: str) -> Data:
         return read_run(self._nodes, run).to_dict()
+
+    def _status(self) -> Data:
+        """Read the health. During a problem, only one node whose GlusterFS responded last time gets a heal query."""
+        observation = observe_cached(self._nodes, heal_from=self._heal_from)
+        working = {name for name, facts in reachable_nodes(observation.facts).items() if not facts.of(FilesFacts).error}
+        self._heal_from = next((node for node in self._environment.nodes if node.name in working), None)
+        return status_of(observation.verdict)
 
     def _about(self) -> Data:
         environment = self._environment

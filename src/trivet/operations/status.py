@@ -6,14 +6,16 @@ from __future__ import annotations
 import time
 from collections.abc import Generator
 
-from trivet.machines.remote import Nodes, observe
+from trivet.machines.remote import Nodes, observe, observe_cached
 from trivet.model import Environment
 from trivet.node.status.assess import HealthReport
 
 
-def watch(environment: Environment, interval_seconds: float) -> Generator[HealthReport, None, None]:
+def watch(
+    environment: Environment, interval_seconds: float, *, fresh: bool = True
+) -> Generator[HealthReport, None, None]:
     """Yield a health report now, and after each interval. The connections stay open until the generator is closed."""
     with Nodes(environment) as nodes:
         while True:
-            yield observe(nodes).verdict
+            yield (observe(nodes) if fresh else observe_cached(nodes)).verdict
             time.sleep(interval_seconds)

@@ -54,6 +54,11 @@ def test_prints_notes_after_problems() -> None:
     ]
 
 
+def test_prints_the_age_of_cached_facts() -> None:
+    report = HealthReport("shop", ("shop-1",), (), (WELL,), age_seconds=41.2)
+    assert str(format_health(ENVIRONMENT, report).renderables[-1]).startswith("facts are up to 42 s old; --fresh")
+
+
 def test_dims_notes_but_not_problems() -> None:
     dim = "\x1b[2m"
     assert [line.startswith(dim) for line in lines_of(BROKEN, PAUSED, colours=True)] == [False, False, True, True]

@@ -8,7 +8,7 @@ within tens of milliseconds.
 from __future__ import annotations
 
 from trivet.machines.remote.command import NodeCommand, node_command
-from trivet.machines.remote.observe import Observation, observe
+from trivet.machines.remote.observe import Observation, observe, observe_cached
 from trivet.machines.remote.result import RemoteResult
 from trivet.machines.remote.ssh import Nodes
 from trivet.machines.remote.tunnels import WebTunnels
@@ -21,4 +21,5 @@ __all__ = [
     "WebTunnels",
     "node_command",
     "observe",
+    "observe_cached",
 ]

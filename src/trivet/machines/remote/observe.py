@@ -6,13 +6,16 @@ from __future__ import annotations
 import json
 import re
 import time
+from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from trivet.machines.remote.result import RemoteResult
 from trivet.machines.remote.ssh import Nodes
 from trivet.model.environment import Environment, Node
 from trivet.node.health.desired_state import DesiredState, ExpectedNode
 from trivet.node.health.facts import NodeFacts, Unreachable
+from trivet.node.health.findings import State
 from trivet.node.status.assess import HealthReport, assess
 from trivet.node.status.facts import facts_from_dict
 
@@ -26,6 +29,12 @@ class Observation:
 
     facts: dict[str, NodeFacts | Unreachable]
     verdict: HealthReport
+
+
+class _Response(NamedTuple):
+    node: str
+    result: RemoteResult
+    facts: NodeFacts | Unreachable
 
 
 def desired_state(environment: Environment) -> DesiredState:
@@ -56,17 +65,49 @@ def observe(nodes: Nodes, *, pause_seconds: float = 0.0, heal_from: Node | None 
         heal_from: Query the GlusterFS heal status, by far the most expensive fact, on this node only. The other
             nodes' connections to the bricks are then not checked.
     """
+    return _assess(nodes.environment, _collect(nodes, nodes.environment.machines, pause_seconds, heal_from))
+
+
+def observe_cached(nodes: Nodes, *, heal_from: Node | None = None) -> Observation:
+    """Assess the healers' cached facts. Unless they show a healthy environment, collect all facts as ``observe`` does.
+
+    A problem is therefore never reported from old facts, nor from facts of different ages.
+    """
     environment = nodes.environment
-    positions = {node.name: number for number, node in enumerate(environment.machines)}
 
-    def collect(node: Node) -> tuple[str, NodeFacts | Unreachable]:
+    def read(node: Node) -> _Response:
+        # A web node has no healer.
+        return _request(nodes, node, ["--cached"] if node in environment.nodes else [])
+
+    responses = nodes.in_parallel(read, environment.machines)
+    cached = _assess(environment, responses)
+    if cached.verdict.state is State.HEALTHY:
+        return cached
+    # Do not wait for an unreachable node a second time.
+    lost = [response for response in responses if not response.result.reached]
+    reached = [node for node, response in zip(environment.machines, responses, strict=True) if response.result.reached]
+    return _assess(environment, [*lost, *_collect(nodes, reached, 0.0, heal_from)])
+
+
+def _collect(nodes: Nodes, targets: Sequence[Node], pause_seconds: float, heal_from: Node | None) -> list[_Response]:
+    positions = {node.name: number for number, node in enumerate(targets)}
+
+    def collect(node: Node) -> _Response:
         time.sleep(pause_seconds * positions[node.name])
-        requested_at = time.time()
-        options = ["--without-heal"] if heal_from is not None and node.name != heal_from.name else []
-        result = nodes.run_agent(node, ["collect", *options], COLLECT_SECONDS)
-        return node.name, _parse_facts(result, requested_at, time.time())
+        skips_heal = heal_from is not None and node.name != heal_from.name
+        return _request(nodes, node, ["--without-heal"] if skips_heal else [])
 
-    facts = dict(nodes.in_parallel(collect, environment.machines))
+    return nodes.in_parallel(collect, targets)
+
+
+def _request(nodes: Nodes, node: Node, options: Sequence[str]) -> _Response:
+    requested_at = time.time()
+    result = nodes.run_agent(node, ["collect", *options], COLLECT_SECONDS)
+    return _Response(node.name, result, _parse_facts(result, requested_at, time.time()))
+
+
+def _assess(environment: Environment, responses: Sequence[_Response]) -> Observation:
+    facts = {response.node: response.facts for response in responses}
     return Observation(facts, assess(desired_state(environment), facts))
 
 

@@ -26,7 +26,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from trivet.node.agent import actions, liveness
+from trivet.node.agent import actions, liveness, status_socket
 from trivet.node.agent.alerts import Alerts, build_alert, parse_alerts
 from trivet.node.agent.channel import PORT, Channel, UntrustedMessage, create_listener
 from trivet.node.agent.events import EVENTS_DIRECTORY, EventJournal
@@ -59,7 +59,7 @@ from trivet.node.services.database.election import MemberReport, elect
 from trivet.node.services.database.facts import DatabaseFacts
 from trivet.node.services.database.repair import BOOTSTRAP
 from trivet.node.specs import host
-from trivet.node.status.collect import PARTS, Collectors, collect_node
+from trivet.node.status.collect import PARTS, Collectors, collect_node, refreshing_collectors
 from trivet.node.status.facts import facts_from_dict
 
 SETTINGS_FILE = host.HEAL_FILE.default
@@ -71,6 +71,8 @@ MAX_FACTS_AGE_SECONDS = 10.0
 """Maximum age of the facts returned to a peer while there is a problem."""
 MAX_FACTS_AGE_INTERVALS = 1.5
 """Maximum age of a peer's facts while all is healthy, in check intervals. A single check never triggers a repair."""
+MAX_STATUS_AGE_SECONDS = 90.0
+"""Maximum age of the cached facts that ``trivet status`` gets."""
 FREQUENT_CHECKS_SECONDS = 120.0
 """How long every check is a full one after a change of state. Longer than any symptom needs to trigger a repair."""
 
@@ -131,6 +133,8 @@ class OwnFacts:
     facts: NodeFacts
     report: MemberReport
     at: float
+    markers: Mapping[str, int]
+    """The change markers from just before the collection."""
 
     @property
     def age(self) -> float:
@@ -140,9 +144,10 @@ class OwnFacts:
 class FactCollector:
     """Collects and caches this node's facts. Only one collection runs at a time."""
 
-    def __init__(self, config: NodeConfig) -> None:
+    def __init__(self, config: NodeConfig, lease: Path) -> None:
         self._config = config
-        self._lock = threading.Lock()
+        self._lease = lease
+        self._lock = threading.RLock()
         self._last: OwnFacts | None = None
 
     def look(self, max_age: float = 0.0, *, heal: bool = False) -> OwnFacts:
@@ -153,12 +158,28 @@ class FactCollector:
         """
         with self._lock:
             if self._last is None or self._last.age > max_age:
+                markers = self._change_markers()
                 collected = collect_node(self._config, FULL_COLLECTORS if heal else ROUTINE_COLLECTORS)
                 facts = facts_from_dict(json.loads(json.dumps(collected)))
-                self._last = OwnFacts(
-                    facts, galera.build_report(self._config.name, facts.of(DatabaseFacts)), time.monotonic()
-                )
+                report = galera.build_report(self._config.name, facts.of(DatabaseFacts))
+                self._last = OwnFacts(facts, report, time.monotonic(), markers)
             return self._last
+
+    def for_status(self) -> dict[str, Any]:
+        """Return the costly facts from the cache, and collect the cheap ones again. The front page is requested too."""
+        with self._lock:
+            if self._last is not None and self._last.markers != self._change_markers():
+                self._last = None
+            cached = self.look(MAX_STATUS_AGE_SECONDS)
+            collected = collect_node(self._config, refreshing_collectors(cached.facts))
+            return {**collected, "age_seconds": round(cached.age, 1)}
+
+    def _change_markers(self) -> dict[str, int]:
+        """Return values that change when a unit starts or stops, or a run takes, renews or releases the lease."""
+        markers = dict(liveness.start_markers(self._config.units))
+        with contextlib.suppress(OSError):
+            markers[str(self._lease)] = self._lease.stat().st_mtime_ns
+        return markers
 
 
 class Healer:
@@ -178,7 +199,8 @@ class Healer:
         self._data = data
         self._settings = settings
         self._channel = Channel(config, settings.secret, port)
-        self._collector = FactCollector(config)
+        self._collector = FactCollector(config, places.lease)
+        self._liveness_lock = threading.Lock()
         self._journal = EventJournal(places.events)
         self._pauses = FlagFiles(places.pause)
         self._vote = VoteFile(places.lease)
@@ -195,6 +217,7 @@ class Healer:
     def run(self) -> None:
         """Run the check loop until systemd stops the process."""
         self.listen()
+        status_socket.listen(self.cached_facts)
         self._record("agent started")
         notify("READY=1")
         watchdog_interval = watchdog_seconds() or self._settings.pulse_seconds
@@ -230,7 +253,7 @@ class Healer:
 
     def _is_check_due(self) -> bool:
         """Return whether a full check is due: by the interval, after a unit restart, or after a recent problem."""
-        failures = liveness.find_failures(self._config)
+        failures = self._find_failures()
         if failures != self._liveness_failures:
             self._liveness_failures = failures
             self._start_frequent_checks()
@@ -241,6 +264,15 @@ class Healer:
         now = time.monotonic()
         due = now - self._last_check >= self._settings.look_seconds
         return due or restarted or (has_problem and now < self._frequent_checks_until)
+
+    def _find_failures(self) -> tuple[str, ...]:
+        # A check that is still running in another thread would count as hung.
+        with self._liveness_lock:
+            return liveness.find_failures(self._config)
+
+    def cached_facts(self) -> dict[str, Any] | None:
+        """Return this node's facts for ``trivet status``, or None if a liveness check fails now."""
+        return None if self._find_failures() else self._collector.for_status()
 
     def _start_frequent_checks(self) -> None:
         self._frequent_checks_until = time.monotonic() + FREQUENT_CHECKS_SECONDS

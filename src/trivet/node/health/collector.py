@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from typing import Any
 
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline
@@ -23,5 +24,9 @@ class Collect:
     """For frequent checks: skips expensive queries."""
     own: Collector | None = None
     """For the healer: skips whatever depends on other nodes."""
+    is_cheap: bool = False
+    """Whether ``trivet status`` runs ``full`` every time. Otherwise it uses the healer's cached facts."""
+    refresh: Callable[[NodeConfig, Deadline, Any], ServiceFacts] = lambda _config, _deadline, cached: cached
+    """Updates the cheap parts of cached facts."""
     members_only: bool = False
     """Whether the service is absent from web nodes."""

@@ -163,6 +163,8 @@ class NodeFacts:
     address: str = ""
     seconds: float = 0.0
     """How long the collection took."""
+    age_seconds: float = 0.0
+    """The age of the oldest facts. 0 unless some come from the healer's cache."""
     services: Mapping[str, ServiceFacts] = field(default_factory=dict)
     """By name. Use :meth:`of` to get those of one service."""
     host: HostFacts = HostFacts(error=NOT_COLLECTED)

@@ -29,6 +29,8 @@ class HealthReport:
     """Problems and notes, ordered by service along the path of a request."""
     services: tuple[str, ...] = SERVICES
     """The enabled services."""
+    age_seconds: float = 0.0
+    """The age of the oldest facts. 0 if all were collected for this report."""
 
     @property
     def state(self) -> State:
@@ -76,6 +78,7 @@ class HealthReport:
             "environment": self.environment,
             "state": str(self.state),
             "exit_code": self.exit_code,
+            "age_seconds": self.age_seconds,
             "services": {service: str(self.of(service)) for service in self.services},
             "nodes": {node: {service: str(self.of(service, node)) for service in self.services} for node in self.nodes},
             "unreachable": list(self.unreachable),
@@ -95,6 +98,7 @@ class HealthReport:
             unreachable=tuple(data["unreachable"]),
             findings=tuple(Finding(**{**item, "state": State(item["state"])}) for item in data["findings"]),
             services=tuple(data["services"]),
+            age_seconds=float(data.get("age_seconds", 0.0)),
         )
 
 
@@ -109,6 +113,7 @@ def assess(expectation: DesiredState, facts: ClusterFacts) -> HealthReport:
         unreachable=tuple(cluster.unreachable()),
         findings=findings,
         services=services,
+        age_seconds=max((node.age_seconds for _, node in cluster.machines()), default=0.0),
     )
 
 

@@ -12,7 +12,7 @@ from typing import Any
 from trivet.node.health.collector import Collect, Collector
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning
-from trivet.node.health.facts import IdentityFacts, ServiceFacts
+from trivet.node.health.facts import HostFacts, IdentityFacts, NodeFacts, ServiceFacts
 from trivet.node.health.parallel import ASSEMBLY_SECONDS, run_parallel
 from trivet.node.services.parts import parts
 from trivet.node.specs.registry import SERVICES, enabled_services, immutable_settings, settings_of
@@ -28,6 +28,15 @@ FREQUENT_COLLECTORS: Collectors = {name: (part.often or part.full, part.facts) f
 """The cheaper collectors, for frequent checks."""
 MEMBERS_ONLY = tuple(name for name, part in PARTS.items() if part.members_only)
 """The collectors that web nodes skip."""
+
+
+def refreshing_collectors(cached: NodeFacts) -> Collectors:
+    """Return collectors that collect the cheap facts again, and take the others from ``cached``."""
+
+    def refresh(part: Collect, config: NodeConfig, deadline: Deadline) -> ServiceFacts:
+        return part.refresh(config, deadline, cached.host if part.facts is HostFacts else cached.of(part.facts))
+
+    return {name: (part.full if part.is_cheap else partial(refresh, part), part.facts) for name, part in PARTS.items()}
 
 
 def collect_node(config: NodeConfig | Mapping[str, Any], collectors: Collectors = COLLECTORS) -> dict[str, Any]:

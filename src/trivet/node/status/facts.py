@@ -27,17 +27,21 @@ def facts_from_dict(
     """
     if not isinstance(data.get("node"), str):
         raise ValueError("the facts have no node name")
-    seconds = data.get("seconds")
     return NodeFacts(
         node=data["node"],
         address=str(data.get("address", "")),
-        seconds=float(seconds) if isinstance(seconds, int | float) else 0.0,
+        seconds=_seconds(data.get("seconds")),
+        age_seconds=_seconds(data.get("age_seconds")),
         services=by_name(*(_read(kind, data) for name, kind in KINDS.items() if name in data)),
         host=_read(HostFacts, data),
         identity=_read(IdentityFacts, data),
         asked_at=asked_at,
         answered_at=answered_at,
     )
+
+
+def _seconds(value: object) -> float:
+    return float(value) if isinstance(value, int | float) else 0.0
 
 
 def _read(kind: type[Facts], data: Mapping[str, Any]) -> Facts:

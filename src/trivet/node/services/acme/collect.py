@@ -22,4 +22,4 @@ def collect(_config: NodeConfig, _deadline: Deadline) -> AcmeFacts:
     return facts
 
 
-COLLECT = Collect(facts=AcmeFacts, full=collect, members_only=True)
+COLLECT = Collect(facts=AcmeFacts, full=collect, members_only=True, is_cheap=True)

@@ -63,4 +63,4 @@ def _with_crons(facts: ApplicationFacts, store: Path, deadline: Deadline) -> App
     return facts
 
 
-COLLECT = Collect(facts=ApplicationFacts, full=collect)
+COLLECT = Collect(facts=ApplicationFacts, full=collect, is_cheap=True)

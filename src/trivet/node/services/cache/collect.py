@@ -29,4 +29,4 @@ def collect(config: NodeConfig, deadline: Deadline) -> CacheFacts:
     return facts
 
 
-COLLECT = Collect(facts=CacheFacts, full=collect, members_only=True)
+COLLECT = Collect(facts=CacheFacts, full=collect, members_only=True, is_cheap=True)

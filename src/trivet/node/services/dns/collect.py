@@ -33,4 +33,4 @@ def collect(config: NodeConfig, deadline: Deadline) -> DnsFacts:
         return DnsFacts(error=str(error), down=isinstance(error, NotRunning), server=server)
 
 
-COLLECT = Collect(facts=DnsFacts, full=collect, members_only=True)
+COLLECT = Collect(facts=DnsFacts, full=collect, members_only=True, is_cheap=True)

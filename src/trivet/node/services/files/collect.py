@@ -21,7 +21,7 @@ from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, run, unit_state
 from trivet.node.health.parallel import ASSEMBLY_SECONDS, run_parallel
 from trivet.node.services.files.facts import BrickHeal, FilesFacts, Peer
-from trivet.node.specs.files import MOUNT, VOLUME
+from trivet.node.specs.files import BRICK, MOUNT, VOLUME
 
 UNIT = "glusterd.service"
 GLUSTER = "gluster"
@@ -32,6 +32,10 @@ CONNECTIONS = ".meta/graphs/active"
 MARKS = ".trivet-health"
 MIN_MARK_AGE_SECONDS = 10.0
 """A newer mark is not replaced, because the other nodes are checked at about the same time and may not have seen it."""
+HEAL_INDEX = ".glusterfs/indices/xattrop"
+"""A brick's index of the files that are out of date on another brick or in split-brain."""
+_INDEX_BASE = "xattrop-"
+"""The base file that all index entries are hard links to."""
 _LOCKED = ("another transaction is in progress", "locking failed")
 
 
@@ -57,6 +61,19 @@ def collect(config: NodeConfig, deadline: Deadline, *, heal: bool = True) -> Fil
         args = ("volume", "heal", volume, "info", "summary")
         queries["files: heal"] = lambda: FilesFacts(heal=parse_heal(gluster(args, deadline)))
     return merge_results(facts, run_parallel(queries, deadline.left() - ASSEMBLY_SECONDS))
+
+
+def refresh(config: NodeConfig, _deadline: Deadline, facts: FilesFacts) -> FilesFacts:
+    """Read the brick's heal index, because cached facts rarely include a heal report."""
+    return replace(facts, heal_index_empty=not has_pending_heals(config.terms[BRICK] / HEAL_INDEX))
+
+
+def has_pending_heals(index: Path) -> bool:
+    """Return whether the heal index has entries. False on a node without a brick."""
+    try:
+        return any(not path.name.startswith(_INDEX_BASE) for path in index.iterdir())
+    except FileNotFoundError:
+        return False
 
 
 def client_facts(results: Mapping[str, FilesFacts | NoAnswer]) -> FilesFacts:
@@ -227,4 +244,4 @@ def _read_marks(path: Path) -> tuple[float, ...]:
         return ()
 
 
-COLLECT = Collect(facts=FilesFacts, full=collect, often=partial(collect, heal=False))
+COLLECT = Collect(facts=FilesFacts, full=collect, often=partial(collect, heal=False), refresh=refresh)

@@ -43,6 +43,8 @@ class FilesFacts(ServiceFacts):
     heal: tuple[BrickHeal, ...] = ()
     heal_error: str | None = None
     """Why the heal query failed. None if it succeeded, or if the volume has a single replica."""
+    heal_index_empty: bool = False
+    """Whether the local brick is known to list no file to heal. If that holds on all nodes, no heal query is needed."""
     bricks_unheard: tuple[str, ...] = ()
     """Addresses of the bricks that the local mount is not connected to."""
     mounted: bool = False

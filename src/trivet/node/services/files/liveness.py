@@ -10,15 +10,18 @@ from pathlib import Path
 from trivet.node.common.repair import LivenessCheck
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline
-from trivet.node.services.files.collect import RUN_DIRECTORY, brick_pids, disconnected_bricks, is_process_alive
+from trivet.node.services.files.collect import (
+    HEAL_INDEX,
+    RUN_DIRECTORY,
+    brick_pids,
+    disconnected_bricks,
+    has_pending_heals,
+    is_process_alive,
+)
 from trivet.node.specs.files import BRICK, MOUNT, VOLUME
 
 GLUSTERD_PID = Path("/run/glusterd.pid")
 """glusterd's cgroup cannot show whether it is running, because the bricks are in it too."""
-HEAL_INDEX = ".glusterfs/indices/xattrop"
-"""A brick's index of the files that are out of date on another brick or in split-brain."""
-_INDEX_BASE = "xattrop-"
-"""The base file that all index entries are hard links to."""
 
 
 def liveness_checks(config: NodeConfig, _deadline: Deadline) -> Mapping[str, LivenessCheck]:
@@ -42,11 +45,3 @@ def missing_components(config: NodeConfig) -> tuple[str, ...]:
 def brick_problems(config: NodeConfig) -> tuple[str, ...]:
     disconnected = disconnected_bricks(config.terms[MOUNT], config.terms[VOLUME])
     return (*disconnected, *(("heal",) if has_pending_heals(config.terms[BRICK] / HEAL_INDEX) else ()))
-
-
-def has_pending_heals(index: Path) -> bool:
-    """Return whether the heal index has entries. False on a node without a brick."""
-    try:
-        return any(not path.name.startswith(_INDEX_BASE) for path in index.iterdir())
-    except FileNotFoundError:
-        return False

@@ -90,7 +90,7 @@ def _check_healing(cluster: Cluster, members: dict[str, FilesFacts]) -> Iterator
     split_brain = 0
     alive = [node for node, files in members.items() if files.error is None]
     asked = {node: members[node] for node in alive if members[node].heal_asked}
-    if alive and not asked:
+    if not asked and not all(members[node].heal_index_empty for node in alive):
         command = cluster.on(alive[0], f"{info} summary")
         yield Finding(SERVICE, None, State.UNKNOWN, "no node was queried for the heal status", command)
     for node, files in asked.items():
@@ -129,6 +129,7 @@ def _check_write_marks(
     mount = cluster.terms[MOUNT]
     # Web nodes only act as readers here; their own marks are not checked.
     readers = {node: files for node, files in machines.items() if files.writable}
+    ages = {node: facts.age_seconds for node, facts in cluster.machines()}
     for writer, files in members.items():
         written, previous = files.written, files.previous
         # Marks cannot be compared after the clock was set back.
@@ -137,7 +138,8 @@ def _check_write_marks(
         stale_readers = [
             node
             for node, other in readers.items()
-            if node != writer and other.seen.get(writer, float("-inf")) < previous
+            # Cached facts may have been read before the mark was written.
+            if node != writer and ages[node] < written - previous and other.seen.get(writer, float("-inf")) < previous
         ]
         if stale_readers:
             reason = f"a write from {writer} is not visible on {join_names(stale_readers)}"

@@ -78,4 +78,4 @@ def read_switchover_flags(path: Path) -> dict[str, dict[str, Flag]]:
     }
 
 
-COLLECT = Collect(facts=GatewayFacts, full=collect)
+COLLECT = Collect(facts=GatewayFacts, full=collect, is_cheap=True)

@@ -12,7 +12,7 @@ import socket
 import struct
 import time
 from collections.abc import Iterable, Mapping
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
@@ -48,13 +48,26 @@ _CHRONY_SOURCE, _CHRONY_OFFSET, _CHRONY_LEAP = 1, 4, 13
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> HostFacts:
-    memory = memory_mib(Path("/proc/meminfo").read_text(encoding="ascii"))
     clock_source, clock_offset = clock_discipline(deadline)
-    now = time.time()
-    return HostFacts(
-        hostname=socket.gethostname(),
+    costly = HostFacts(
         clock_source=clock_source,
         clock_offset_seconds=clock_offset,
+        mail_waiting=(mail_waiting := mail_queue.count_deferred(mail_queue.DEFERRED)),
+        mail_waiting_since=mail_queue.oldest_deferred(deadline) if mail_waiting else None,
+        mail_bounced=mail_queue.count_bounced(deadline) if mail_queue.DEFERRED.is_dir() else 0,
+    )
+    facts = refresh(config, deadline, costly)
+    # Last, because it uses only the remaining time.
+    return replace(facts, falls=restarts.collect(config.units, deadline.units(), deadline.left()))
+
+
+def refresh(config: NodeConfig, deadline: Deadline, facts: HostFacts) -> HostFacts:
+    """Update the facts that need only files and the states of the units."""
+    memory = memory_mib(Path("/proc/meminfo").read_text(encoding="ascii"))
+    now = time.time()
+    return replace(
+        facts,
+        hostname=socket.gethostname(),
         load=os.getloadavg(),
         # The CPUs available to the node, which in a container may be fewer than the host's.
         vcpus=len(os.sched_getaffinity(0)),
@@ -72,13 +85,8 @@ def collect(config: NodeConfig, deadline: Deadline) -> HostFacts:
         pause=parse_active_flag(_read_flag_file(PAUSE_DIRECTORY / PAUSE_FLAG), now),
         announced=parse_active_flag(_read_flag_file(ANNOUNCED_DIRECTORY / ANNOUNCED_FLAG), now),
         units=unit_states(config.units, deadline),
-        mail_waiting=(mail_waiting := mail_queue.count_deferred(mail_queue.DEFERRED)),
-        mail_waiting_since=mail_queue.oldest_deferred(deadline) if mail_waiting else None,
-        mail_bounced=mail_queue.count_bounced(deadline) if mail_queue.DEFERRED.is_dir() else 0,
         key_expiries=key_expiries(SOURCES_DIRECTORY),
         clock=now,
-        # Last, because it uses only the remaining time.
-        falls=restarts.collect(config.units, deadline.units(), deadline.left()),
     )
 
 
@@ -208,4 +216,4 @@ def parse_vote(content: Any, now: float) -> Vote | None:
     return Vote(**asdict(flag), purpose=str(content.get("purpose", "")), mode=mode)
 
 
-COLLECT = Collect(facts=HostFacts, full=collect)
+COLLECT = Collect(facts=HostFacts, full=collect, refresh=refresh)

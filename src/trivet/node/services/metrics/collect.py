@@ -33,4 +33,4 @@ def collect(_config: NodeConfig, _deadline: Deadline) -> MetricsFacts:
     return facts
 
 
-COLLECT = Collect(facts=MetricsFacts, full=collect)
+COLLECT = Collect(facts=MetricsFacts, full=collect, is_cheap=True)

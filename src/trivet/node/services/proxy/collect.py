@@ -118,4 +118,4 @@ def sticky_server(response: str, names: Mapping[int, str]) -> str | None:
     return None
 
 
-COLLECT = Collect(facts=ProxiesFacts, full=collect)
+COLLECT = Collect(facts=ProxiesFacts, full=collect, is_cheap=True)

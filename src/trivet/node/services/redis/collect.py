@@ -213,4 +213,4 @@ def parse_sentinel(master: Mapping[str, str], quorum: str, tilt: bool) -> Sentin
     )
 
 
-COLLECT = Collect(facts=RedisFacts, full=collect, members_only=True)
+COLLECT = Collect(facts=RedisFacts, full=collect, members_only=True, is_cheap=True)

@@ -21,4 +21,4 @@ def collect(_config: NodeConfig, _deadline: Deadline) -> SolrFacts:
     return facts
 
 
-COLLECT = Collect(facts=SolrFacts, full=collect, members_only=True)
+COLLECT = Collect(facts=SolrFacts, full=collect, members_only=True, is_cheap=True)

@@ -68,4 +68,4 @@ def time_request(request: Callable[[], Response]) -> Page:
     return Page(status=response.status, seconds=round(time.monotonic() - started, 3))
 
 
-COLLECT = Collect(facts=WebFacts, full=collect, own=collect_own)
+COLLECT = Collect(facts=WebFacts, full=collect, own=collect_own, is_cheap=True)
