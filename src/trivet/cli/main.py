@@ -3,14 +3,17 @@
 
 from __future__ import annotations
 
+import gc
+import importlib
 import os
 import sys
 import tempfile
 import time
 import traceback
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
+from types import ModuleType
 from typing import Annotated
 
 import typer
@@ -25,6 +28,8 @@ from trivet.version import trivet_version
 UNEXPECTED = 3
 BROKEN_PIPE = 141
 """The exit code that shells report for SIGPIPE."""
+UNUSED_BY_HELP = {"rich.markdown": "Markdown", "rich.traceback": "Traceback"}
+"""Classes that Typer's help formatter imports, by module. Trivet uses neither, and they take a third of the time."""
 
 HELP = (
     "Run Magento on three redundant machines, without downtime.\n\n"
@@ -122,10 +127,38 @@ def _write_log(error: Exception) -> Path:
     return log
 
 
+def _import_help_formatter() -> None:
+    """Import Typer's help formatter with empty classes for ``UNUSED_BY_HELP``."""
+    modules = UNUSED_BY_HELP.keys() - sys.modules.keys()
+    for module in modules:
+        sys.modules[module] = ModuleType(module)
+        setattr(sys.modules[module], UNUSED_BY_HELP[module], type(UNUSED_BY_HELP[module], (), {}))
+    # If another Typer version needs more, it imports the real modules later.
+    with suppress(ImportError):
+        importlib.import_module("typer.rich_utils")
+    for module in modules:
+        del sys.modules[module]
+
+
+@contextmanager
+def _without_garbage_collection() -> Iterator[None]:
+    """Never scan the objects that exist at the end of the block. Imports create many, and none becomes garbage."""
+    gc.disable()
+    try:
+        yield
+    finally:
+        gc.freeze()
+        gc.enable()
+
+
 def main() -> None:
     with report_errors():
-        # Shell completion passes the arguments in environment variables.
-        create_app(None if "_TRIVET_COMPLETE" in os.environ else sys.argv[1:])(standalone_mode=True)
+        with _without_garbage_collection():
+            if sys.argv[-1] in ("-h", "--help"):
+                _import_help_formatter()
+            # Shell completion passes the arguments in environment variables.
+            app = create_app(None if "_TRIVET_COMPLETE" in os.environ else sys.argv[1:])
+        app(standalone_mode=True)
 
 
 if __name__ == "__main__":

@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import http.client
 import socket
 import subprocess
 from contextlib import closing
@@ -83,6 +82,9 @@ def _free_port() -> int:
 
 def _wait_for_response(name: str, port: int) -> None:
     """Wait for an HTTP response. The local port accepts connections even if the node's sshd forbids forwarding."""
+    # Imported here: it is slow to load, and every command that contacts a node imports this module.
+    import http.client
+
     for _ in attempts(OPEN_SECONDS, 0.1):
         with closing(http.client.HTTPConnection("127.0.0.1", port, timeout=OPEN_SECONDS)) as connection:
             try:

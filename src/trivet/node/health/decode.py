@@ -5,9 +5,12 @@ from __future__ import annotations
 
 import types
 import typing
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import fields, is_dataclass
+from functools import cache
 from typing import Any, Union
+
+_type_hints: Callable[[type], dict[str, Any]] = cache(typing.get_type_hints)
 
 
 def decode(kind: Any, value: Any) -> Any:
@@ -18,7 +21,7 @@ def decode(kind: Any, value: Any) -> Any:
     """
     origin = typing.get_origin(kind)
     if is_dataclass(kind) and isinstance(kind, type):
-        data, hints = _check_type(dict, value), typing.get_type_hints(kind)
+        data, hints = _check_type(dict, value), _type_hints(kind)
         known = {item.name for item in fields(kind) if item.init}
         return kind(**{name: decode(hints[name], data[name]) for name in known & data.keys()})
     if origin in (Union, types.UnionType):

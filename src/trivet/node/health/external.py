@@ -215,7 +215,8 @@ def _unverified_tls(transport: socket.socket, name: str) -> socket.socket:
     # Imported lazily: the library is large, and few requests use TLS.
     import ssl
 
-    context = ssl.create_default_context()
+    # The default context would load every CA certificate.
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
     return context.wrap_socket(transport, server_hostname=name)
