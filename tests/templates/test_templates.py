@@ -107,6 +107,9 @@ def test_haproxy_backend_lists_and_checks_every_node(backend: str, production: E
     assert [(words[1], words[2]) for words in nodes] == [(name, f"{ADDRESSES[name]}:{port}") for name in NODES]
     for words in nodes:
         text = " ".join(words)
+        if service == "redis_primary":
+            assert "agent-check" not in text
+            continue
         assert f"agent-check agent-port 9700 agent-inter 2s agent-addr {ADDRESSES[words[1]]}" in text
         assert f'agent-send "{service}\\n"' in text
     assert any(line.startswith("default-server check inter ") for line in section)
@@ -171,6 +174,13 @@ def test_haproxy_uses_primaries_with_a_replica_only(production: Environment) -> 
     for instance in ("cache", "session"):
         primary = haproxy(production)[f"backend redis_{instance}_primary"]
         assert "tcp-check expect min-recv 1 rstring connected_slaves:[1-9]" in primary
+
+
+def test_haproxy_checks_redis_in_one_round_trip(production: Environment) -> None:
+    for role, ping in (("primary", r"PING\r\n"), ("replica", "")):
+        section = haproxy(production)[f"backend redis_cache_{role}"]
+        [sent] = [line for line in section if line.startswith("tcp-check send")]
+        assert sent.endswith(rf"'\r\n{ping}info\ replication\r\nQUIT\r\n")
 
 
 REDIRECT = "http-request redirect scheme https code 301 unless { ssl_fc }"
