@@ -112,8 +112,12 @@ def test_haproxy_backend_lists_and_checks_every_node(backend: str, production: E
             continue
         assert f"agent-check agent-port 9700 agent-inter 2s agent-addr {ADDRESSES[words[1]]}" in text
         assert f'agent-send "{service}\\n"' in text
-    assert any(line.startswith("default-server check inter ") for line in section)
-    assert any(line.startswith(("option httpchk", "option tcp-check")) for line in section)
+    if backend == "db_reader":
+        assert [words[-2:] for words in nodes] == [["track", f"db_writer/{name}"] for name in NODES]
+        assert "default-server on-marked-down shutdown-sessions" in section
+    else:
+        assert any(line.startswith("default-server check inter ") for line in section)
+        assert any(line.startswith(("option httpchk", "option tcp-check")) for line in section)
     extra = all_servers[len(NODES) :]
     if hold is None:
         assert extra == []
