@@ -187,6 +187,12 @@ def test_haproxy_checks_redis_in_one_round_trip(production: Environment) -> None
         assert sent.endswith(rf"'\r\n{ping}info\ replication\r\nQUIT\r\n")
 
 
+@pytest.mark.parametrize("backend", ["search", "redis_cache_replica", "redis_session_replica"])
+def test_failed_connections_make_up_for_rare_checks(backend: str, production: Environment) -> None:
+    [defaults] = [line for line in haproxy(production)[f"backend {backend}"] if line.startswith("default-server")]
+    assert "inter 3s fastinter 500ms" in defaults and "observe layer4 error-limit 1 on-error fail-check" in defaults
+
+
 REDIRECT = "http-request redirect scheme https code 301 unless { ssl_fc }"
 
 
