@@ -653,6 +653,17 @@ def test_nginx_executes_the_two_entry_points_and_no_other_file(production: Envir
     assert text.index("(?:index|health_check)") < text.index(r"~* \.php")
 
 
+def test_only_the_proxies_checks_share_the_health_page(production: Environment) -> None:
+    sections = haproxy(production)
+    [check] = [line for line in sections["backend web"] if line.startswith("http-check send")]
+    assert check.endswith("hdr X-Trivet-Check 1") and "X-Forwarded-Proto" not in check
+    assert "http-request set-header X-Forwarded-Proto http" in sections["frontend public"]
+    lines = production.written("nginx")["/etc/nginx/nginx.conf"].lines
+    start = lines.index('map "$http_x_trivet_check:$http_x_forwarded_proto" $trivet_checks {')
+    assert lines[start + 1 : start + 5] == ["default off;", '"1:" checks;', "}", "fastcgi_cache $trivet_checks;"]
+    assert [line for line in lines if line.startswith("fastcgi_cache_valid")] == ["fastcgi_cache_valid 200 1s;"]
+
+
 @pytest.mark.parametrize("node", NODES)
 def test_nginx_listens_on_the_node_and_trusts_only_the_proxies(node: str, production: Environment) -> None:
     lines = production.written("nginx", node)["/etc/nginx/nginx.conf"].lines
