@@ -10,6 +10,7 @@ from tests.templates.conftest import SECRETS, Environment
 CONF = "/etc/rabbitmq/rabbitmq.conf"
 ENV = "/etc/rabbitmq/rabbitmq-env.conf"
 LIVE = "/etc/rabbitmq/conf.d/90-trivet-live.conf"
+DROP_IN = "/etc/systemd/system/rabbitmq-server.service.d/trivet.conf"
 COOKIE = "/var/lib/rabbitmq/.erlang.cookie"
 ON = {"rabbitmq_enabled": True}
 
@@ -33,6 +34,11 @@ def test_broker_is_named_after_its_node(production: Environment) -> None:
 def test_only_a_cluster_uses_pause_minority(production: Environment, integration: Environment) -> None:
     assert production.written("rabbitmq")[CONF].settings["cluster_partition_handling"] == "pause_minority"
     assert integration.written("rabbitmq")[CONF].settings["cluster_partition_handling"] == "ignore"
+
+
+def test_only_a_cluster_member_reconnects_while_it_starts(production: Environment, integration: Environment) -> None:
+    assert "/usr/local/bin/trivet-agent rabbitmq reconnect\n" in production.written("rabbitmq")[DROP_IN].content
+    assert "reconnect" not in integration.written("rabbitmq")[DROP_IN].content
 
 
 def test_wal_fits_in_the_memory_limit(production: Environment) -> None:

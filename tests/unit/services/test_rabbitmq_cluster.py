@@ -105,6 +105,22 @@ def test_detects_membership_from_the_marker_or_saved_peers(member: Member, broke
     assert member.report().data == "member"
 
 
+def test_reconnects_until_the_broker_has_started(member: Member, monkeypatch: pytest.MonkeyPatch) -> None:
+    states = [NoAnswer("systemctl did not end"), *["activating"] * 4, "active"]
+    responses = [NotRunning("no such node"), [], BrokerError("node_not_running"), [broker_name("node-3")]]
+
+    def take(results: list[Any]) -> Any:
+        if isinstance(result := results.pop(0), Exception):
+            raise result
+        return result
+
+    monkeypatch.setattr(cluster, "RECONNECT_INTERVAL_SECONDS", 0.0)
+    monkeypatch.setattr(cluster, "unit_state", lambda *_unused: take(states))
+    monkeypatch.setattr(broker.Broker, "evaluate", lambda *_unused: take(responses))
+    assert list(member.reconnect_while_starting()) == [broker_name("node-3")]
+    assert states == responses == []
+
+
 def test_starts_a_member_without_waiting(member: Member, brokers: Brokers) -> None:
     save_members(member, *NODES)
     assert member.start() == "started"

@@ -9,16 +9,17 @@ never the reverse. The application's virtual host is created only in a marked cl
 from __future__ import annotations
 
 import contextlib
+import math
 import re
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from trivet.node.common.wait import attempts
 from trivet.node.health.config import NodeConfig
-from trivet.node.health.external import Deadline, NoAnswer, NotRunning, run
+from trivet.node.health.external import Deadline, NoAnswer, NotRunning, run, unit_state
 from trivet.node.services.rabbitmq import queries
 from trivet.node.services.rabbitmq.broker import Broker, BrokerError, atom
 from trivet.node.specs.rabbitmq import HOME
@@ -32,6 +33,7 @@ BOOT_SECONDS = 120.0
 """A broker without data does not wait for its peers."""
 JOIN_SECONDS = 120.0
 POLL_SECONDS = 0.5
+RECONNECT_INTERVAL_SECONDS = 5.0
 
 
 @dataclass(frozen=True)
@@ -176,6 +178,19 @@ class Member:
     def _mark(self) -> None:
         (self.directory / MARKER_FILE).touch()
 
+    def reconnect_while_starting(self) -> Iterator[str]:
+        """Connect the starting broker to the members that it has missed, and yield their names.
+
+        Mnesia, the broker's metadata store, tries each member only when it starts. After a power cut its tables load
+        only once all members are connected. So one connection that times out leaves every broker waiting, until one of
+        them gives up after five minutes and is restarted. This repeats that attempt; it never forces a table to load.
+        """
+        for _ in attempts(math.inf, RECONNECT_INTERVAL_SECONDS):
+            with contextlib.suppress(NoAnswer, BrokerError):
+                if unit_state(f"{UNIT}.service", Deadline(CALL_SECONDS)) != "activating":
+                    return
+                yield from self.broker.evaluate(_RECONNECT, JOIN_SECONDS)
+
     def settle(self, seconds: float) -> str | None:
         """Wait until the broker is a member with a replica of every queue. Return the reason if it is not."""
         deadline = time.monotonic() + seconds
@@ -266,6 +281,20 @@ ok = case {_HAS_DB_CLUSTER} of
   false -> rabbit_mnesia:forget_cluster_node(%(node)s, false)
 end,
 rabbit_quorum_queue:shrink_all(%(node)s), ok
+"""
+# A broker that has loaded its tables is left alone: connecting it could join the two sides of a partition.
+_RECONNECT = """
+IsRunning = fun(Node) -> rpc:call(Node, mnesia, system_info, [is_running], 10000) =:= yes end,
+IsUnloaded = fun(Table) -> mnesia:table_info(Table, where_to_read) =:= nowhere end,
+Missed = case whereis(mnesia_controller) =/= undefined andalso IsRunning(node())
+    andalso lists:any(IsUnloaded, mnesia:system_info(tables)) of
+  true -> lists:filter(IsRunning, mnesia:system_info(db_nodes) -- mnesia:system_info(running_db_nodes));
+  false -> []
+end,
+case Missed of
+  [] -> [];
+  _ -> {ok, Connected} = mnesia:change_config(extra_db_nodes, Missed), Connected
+end
 """
 _GROW = """
 Grown = case rabbit:is_running() of

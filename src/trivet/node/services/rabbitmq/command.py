@@ -34,6 +34,7 @@ def add_commands(subparsers: Subparsers) -> None:
     add("report", run_report, "print its cluster membership, even if it is stopped")
     add("elect", run_elect, "decide whether a new cluster may be formed, from all nodes' reports on standard input")
     add("start", run_start, "start it, and join the other nodes' cluster if it is not a member")
+    add("reconnect", run_reconnect, "while it starts, connect it to the members that it has missed")
     add("form", run_form, "form a new single-node cluster")
     add("apply", run_apply, "apply the virtual host, user and policies given as JSON on standard input")
     add("take-part", run_take_part, "leave maintenance mode and rebalance the queue leaders")
@@ -73,6 +74,10 @@ def run_elect(_args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
 
 def run_start(_args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
     return {"outcome": local_member(config).start()}
+
+
+def run_reconnect(_args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
+    return {"connected": list(local_member(config).reconnect_while_starting())}
 
 
 def run_form(_args: argparse.Namespace, config: NodeConfig) -> dict[str, Any]:
