@@ -43,6 +43,8 @@ class FakeNode:
             (self.data / name).write_bytes(b"InnoDB")
         (self.data / "store").mkdir()
         (self.data / "mysql").mkdir()
+        self.processes = folder / "proc"
+        self.processes.mkdir()
         self.unit = "inactive"
         self.values: dict[str, str] = {}
         self.transfer: str | None = None
@@ -89,6 +91,7 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> FakeNode:
     monkeypatch.setattr(galera, "run_command", made.command)
     monkeypatch.setattr(galera, "is_server_running", lambda: made.unit in ("active", "activating"))
     monkeypatch.setattr(galera, "is_listening", lambda address: address in made.elsewhere)
+    monkeypatch.setattr(galera, "PROCESSES", made.processes)
     return made
 
 
@@ -151,6 +154,36 @@ def test_a_server_that_waits_for_its_cluster_is_stopped_for_its_position(world: 
     world.unit = "activating"
     assert galera.settle(CONFIG).position == f"{UUID}:41"
     assert world.commands[:2] == ["systemctl stop --no-block mariadb.service", "systemctl stop mariadb.service"]
+
+
+@pytest.mark.parametrize(
+    ("argv", "recovering"),
+    [
+        ("/usr/sbin/mariadbd --user=mysql --wsrep_recover --disable-log-error", True),
+        ("mariadbd --user=mysql --wsrep-recover --disable-log-error", True),
+        (f"/usr/sbin/mariadbd --wsrep_start_position={UUID}:41", False),
+        ("grep --wsrep-recover", False),
+    ],
+)
+def test_reports_a_crash_recovery(world: FakeNode, argv: str, recovering: bool) -> None:
+    (process := world.processes / "77").mkdir()
+    (process / "comm").write_text(Path(argv.split()[0]).name + "\n")
+    (process / "cmdline").write_text(argv.replace(" ", "\0") + "\0")
+    assert galera.collect_report(CONFIG).recovering == recovering
+
+
+def test_a_running_crash_recovery_finishes_before_the_stop(world: FakeNode, monkeypatch: pytest.MonkeyPatch) -> None:
+    world.unit = "activating"
+    polls = [True] * 3
+
+    def is_recovering() -> bool:
+        assert not (polls and world.commands), "the recovery was interrupted"
+        return bool(polls and polls.pop())
+
+    monkeypatch.setattr(galera, "STOP_POLL_SECONDS", 0.0)
+    monkeypatch.setattr(galera, "is_recovering", is_recovering)
+    assert galera.settle(CONFIG).position == f"{UUID}:41"
+    assert polls == []
 
 
 @pytest.mark.parametrize(("listens", "transfer"), [(True, False), (False, False), (True, True)])

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import itertools
 from dataclasses import replace
+from typing import Any
 
 import pytest
 from hypothesis import given
@@ -575,14 +576,55 @@ def test_waiting_members_are_stopped_before_the_winner_bootstraps() -> None:
     assert [action.symptom.remedy.kind for action in after.actions if action.symptom.remedy] == [BOOTSTRAP]
 
 
-def test_pc_recovery_comes_first() -> None:
+def after_power_cut(heard: set[str] | None = None, **changes: dict[str, Any]) -> View:
+    """Return the view of n1 while every member waits with its saved view, except for the changes to its report."""
     cluster = views.healthy()
     for name in NAMES:
         cluster = views.database_down(cluster, name, -1, state="activating")
-    said = {name: replace(report, view_saved=True) for name, report in views.reports(cluster).items()}
-    view = views.view(cluster, "n1", said=said)
-    decisions = watch(view, 12)
-    assert [bool(decision.actions) for decision in decisions] == [False] * 11 + [True]
+    said = {
+        name: replace(report, **{"view_saved": True, **changes.get(name, {})})
+        for name, report in views.reports(cluster).items()
+    }
+    return views.view(cluster, "n1", heard, said)
+
+
+def with_host(view: View, **values: Any) -> View:
+    return replace(view, own=replace(view.own, host=replace(view.own.host, **values)))
+
+
+def first_acting_check(view: View, memory: Memory | None = None) -> int | None:
+    return next((number for number, decision in enumerate(watch(view, 40, memory), 1) if decision.actions), None)
+
+
+def test_pc_recovery_comes_first() -> None:
+    assert first_acting_check(after_power_cut()) == 12
+
+
+@pytest.mark.parametrize(
+    "earlier",
+    [
+        after_power_cut(n1={"recovering": True}),
+        after_power_cut(n3={"recovering": True}),
+        after_power_cut(heard={"n2"}),
+    ],
+)
+def test_pc_recovery_gets_its_checks_after_the_last_member_is_ready(earlier: View) -> None:
+    decisions = watch(earlier, 40)
+    assert not any(decision.actions for decision in decisions)
+    assert [notice.news for decision in decisions for notice in decision.notices if notice.symptom.each_its_part] == [
+        IncidentEvent.NOTICED
+    ]
+    assert first_acting_check(after_power_cut(), decisions[-1].memory) == 12
+
+
+def test_a_member_is_not_stopped_for_an_election_during_its_crash_recovery() -> None:
+    assert first_acting_check(after_power_cut(n1={"recovering": True}, n2={"view_saved": False})) is None
+    assert first_acting_check(after_power_cut(n3={"recovering": True}, n2={"view_saved": False})) is not None
+
+
+def test_a_member_in_a_crash_loop_does_not_delay_the_election() -> None:
+    view = with_host(after_power_cut(n3={"recovering": True}), falls={"mariadb": (CLOCK - 30, CLOCK - 15)})
+    assert repair_actions(view) == {(SETTLE, ())}
 
 
 def test_a_cluster_whose_agents_are_dead_is_not_down() -> None:

@@ -153,7 +153,8 @@ def _update_incident(known: Incident | None, symptom: Symptom, draft: _Draft) ->
             known = None
     if known is None:
         return Incident(symptom, since=draft.now, looks=1)
-    return replace(known, symptom=symptom, looks=known.looks + 1)
+    # A symptom that now needs more checks has entered a new phase, which gets all of them.
+    return replace(known, symptom=symptom, looks=1 if symptom.looks > known.symptom.looks else known.looks + 1)
 
 
 def _handle_incident(draft: _Draft, incident: Incident) -> None:

@@ -13,7 +13,7 @@ import os
 import re
 import socket
 import time
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any
@@ -23,7 +23,7 @@ from trivet.node.common.arguments import Subparsers, add_command, add_group, add
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.common.wait import attempts
+from trivet.node.common.wait import attempts, wait_until
 from trivet.node.health.config import MARIADB_DIRECTORY, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.database import clients
@@ -39,13 +39,14 @@ STOP_SECONDS = 900.0
 """Matches the unit's own stop timeout."""
 KILL_GRACE_SECONDS = 10.0
 """Grace period before a server that is still waiting for its cluster is killed."""
-RECOVER_SECONDS = 600.0
-"""Long, because InnoDB applies its redo log first."""
+RECOVER_SECONDS = 86400.0
+"""Practically no limit: InnoDB applies its redo log first, and an interrupted recovery starts again."""
 START_SECONDS = 900.0
 REPLICATION_PORT = contract.REPLICATION_PORT.default
 CONNECT_SECONDS = 1.0
 POSITION_FILE = contract.POSITION_FILE.default
 """The last recovered position, with a fingerprint of the data files to detect a later server start."""
+PROCESSES = Path("/proc")
 SYSTEM_DATABASES = frozenset({"mysql", "sys", "performance_schema", "information_schema", "lost+found"})
 _RECOVERED = re.compile(r"WSREP: Recovered position:\s*([0-9a-f-]{36}):(-?\d+)")
 _NEW_CLUSTER = "_WSREP_NEW_CLUSTER"
@@ -154,6 +155,7 @@ def build_report(node: str, facts: DatabaseFacts) -> MemberReport:
         node=node,
         unit=facts.unit,
         process=is_server_running(),
+        recovering=facts.error is not None and is_recovering(),
         answers=facts.error is None,
         component=facts.cluster_status if facts.wsrep else "",
         synced=facts.cluster_status == "Primary" and facts.ready and facts.state in ("Synced", "Donor/Desynced"),
@@ -185,9 +187,13 @@ def _with_position(member_report: MemberReport, facts: DatabaseFacts) -> MemberR
 def settle(config: NodeConfig) -> MemberReport:
     """Stop a server that is not in a primary component, and recover its position if it crashed.
 
+    A crash recovery that is already running finishes first.
+
     Raises:
         AgentError: stopping the server is unsafe or failed, or InnoDB reported no position.
     """
+    if not wait_until(lambda: not is_recovering(), RECOVER_SECONDS, STOP_POLL_SECONDS):
+        raise AgentError(f"refusing to stop MariaDB on {config.name}: InnoDB's crash recovery is still running")
     state = collect_report(config)
     if state.primary:
         raise AgentError(f"refusing to stop MariaDB on {config.name}: it is in a primary component")
@@ -321,12 +327,20 @@ def allow_bootstrap(path: Path, member_report: MemberReport) -> None:
 
 def is_server_running() -> bool:
     """Return whether a server process exists, inside the systemd unit or not."""
-    for entry in Path("/proc").iterdir():
+    return any(_server_arguments())
+
+
+def is_recovering() -> bool:
+    """Return whether a process is recovering the position, as the unit does before every start."""
+    return any(b"--wsrep-recover" in argv or b"--wsrep_recover" in argv for argv in _server_arguments())
+
+
+def _server_arguments() -> Iterator[list[bytes]]:
+    for entry in PROCESSES.iterdir():
         if entry.name.isdigit():
             with contextlib.suppress(OSError):
                 if (entry / "comm").read_text(encoding="ascii", errors="replace").strip() in ("mariadbd", "mysqld"):
-                    return True
-    return False
+                    yield (entry / "cmdline").read_bytes().split(b"\0")
 
 
 def list_databases(directory: Path) -> tuple[str, ...]:

@@ -38,6 +38,8 @@ class MemberReport:
     """State of ``mariadb.service``."""
     process: bool = False
     """A server process exists, inside the unit or not."""
+    recovering: bool = False
+    """A process is reading the position from InnoDB. After a crash it applies the redo log first, which takes long."""
     answers: bool = False
     """The server responds to queries."""
     component: str = ""
@@ -164,6 +166,8 @@ def _unsettled_reason(received: Mapping[str, MemberReport]) -> str | None:
     for name, report in received.items():
         if report.transfer is not None:
             return f"a state transfer is running on {name} ({report.transfer})"
+    if recovering := sorted(name for name, report in received.items() if report.recovering):
+        return f"InnoDB's crash recovery is running on {_join_names(recovering)}"
     if running := sorted(name for name, report in received.items() if not report.down):
         return f"MariaDB is running on {_join_names(running)} outside a primary component, so its position may change"
     if unrecovered := sorted(

@@ -24,6 +24,7 @@ from trivet.node.common.symptom import (
 )
 from trivet.node.health.config import MARIADB_DIRECTORY, NodeConfig
 from trivet.node.health.facts import NodeFacts
+from trivet.node.health.flaps import flapping
 from trivet.node.services.database.clients import describe_client
 from trivet.node.services.database.collect import UNIT
 from trivet.node.services.database.command import START_SECONDS, STOP_SECONDS
@@ -120,7 +121,8 @@ def _outage_symptoms(view: View) -> Iterator[Symptom]:
         return  # The members are being stopped or started on purpose.
     members = view.config.members
     election = elect(members, view.reports)
-    checks = PC_RECOVERY_CHECKS if can_auto_recover(members, view.reports) else OUTAGE_CHECKS
+    may_recover = _may_recover_unaided(view)
+    checks = PC_RECOVERY_CHECKS if may_recover else OUTAGE_CHECKS
     outage = Symptom(
         service="database",
         subject="galera",
@@ -131,7 +133,18 @@ def _outage_symptoms(view: View) -> Iterator[Symptom]:
         each_its_part=True,
         next_command=election.next_command,
     )
-    yield _with_local_action(view, election, outage)
+    recovering = {name for name, report in view.reports.items() if report.recovering}
+    if election.outcome is Outcome.UNSETTLED and (view.config.name in recovering or (recovering and may_recover)):
+        # With fewer checks here, those for pc.recovery count from the end of the last crash recovery.
+        yield replace(outage, looks=min(checks, TRANSIENT_CHECKS), waits=True)
+    else:
+        yield _with_local_action(view, election, outage)
+
+
+def _may_recover_unaided(view: View) -> bool:
+    """Return whether Galera may still restore the primary component without an election."""
+    is_crashing = any("mariadb" in flapping(facts.host) for facts in view.heard.values())
+    return can_auto_recover(view.config.members, view.reports) and not is_crashing
 
 
 def _is_disabled(facts: NodeFacts) -> bool:
