@@ -41,6 +41,10 @@ def test_only_a_cluster_member_reconnects_while_it_starts(production: Environmen
     assert "reconnect" not in integration.written("rabbitmq")[DROP_IN].content
 
 
+def test_schedulers_may_use_any_core(production: Environment) -> None:
+    assert "Environment=RABBITMQ_SCHEDULER_BIND_TYPE=u" in production.written("rabbitmq")[DROP_IN].lines
+
+
 def test_wal_fits_in_the_memory_limit(production: Environment) -> None:
     files = production.written("rabbitmq")
     limit = int(files[LIVE].settings["vm_memory_high_watermark.absolute"])
