@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import argparse
+import math
 import subprocess
 from dataclasses import replace
 from pathlib import Path
@@ -210,6 +211,27 @@ def test_kills_only_a_waiting_server_that_does_not_stop(
     assert [words for words in world.commands if " kill " in words] == (
         ["systemctl kill --signal=KILL mariadb.service"] if killed else []
     )
+
+
+@pytest.mark.parametrize("data_open", [True, False])
+def test_only_a_server_with_open_data_gets_a_grace_period(
+    world: FakeNode, monkeypatch: pytest.MonkeyPatch, data_open: bool
+) -> None:
+    monkeypatch.setattr(galera, "KILL_GRACE_SECONDS", math.inf)
+    monkeypatch.setattr(galera, "STOP_POLL_SECONDS", 0.01)
+    monkeypatch.setattr(galera, "STOP_SECONDS", 0.1 if data_open else math.inf)
+    monkeypatch.setattr(galera, "is_locked", lambda path: data_open and path == world.data / "aria_log_control")
+    world.unit, world.deaf, world.elsewhere = "activating", True, {"10.0.0.1"}
+    assert galera.collect_report(CONFIG).initializing == data_open
+    galera.stop_server(CONFIG, may_kill=True)
+    assert ("systemctl kill --signal=KILL mariadb.service" in world.commands) != data_open
+
+
+def test_reports_the_size_of_the_saved_view(world: FakeNode) -> None:
+    assert (galera.collect_report(CONFIG).view_saved, galera.collect_report(CONFIG).view_size) == (False, 0)
+    header = f"my_uuid: {UUID}\n#vwbeg\nview_id: 3 {UUID} 4\nbootstrap: 0\n"
+    (world.data / "gvwstate.dat").write_text(f"{header}member: {UUID} 0\nmember: {OTHER_UUID} 0\n#vwend\n")
+    assert (galera.collect_report(CONFIG).view_saved, galera.collect_report(CONFIG).view_size) == (True, 2)
 
 
 def test_never_kills_a_responding_server(world: FakeNode, monkeypatch: pytest.MonkeyPatch) -> None:

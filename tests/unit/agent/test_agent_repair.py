@@ -600,6 +600,29 @@ def test_pc_recovery_comes_first() -> None:
     assert first_acting_check(after_power_cut()) == 12
 
 
+@pytest.mark.parametrize("uptime", [9000.0, 8.0])
+@pytest.mark.parametrize(
+    ("changes", "check"),
+    [
+        ({"n1": {"view_size": 3}, "n2": {"view_size": 3}, "n3": {"view_size": 3}}, 12),
+        ({"n1": {"view_size": 3}, "n2": {"view_size": 2}, "n3": {"view_size": 2}}, 2),
+        ({"n3": {"view_saved": False}}, 2),
+        ({"n3": {"unit": "failed", "process": False}}, 2),
+        ({"n2": {"view_size": 2, "initializing": True}}, 12),
+        ({"n2": {"view_size": 2, "unit": "active", "answers": True, "component": "non-Primary"}}, 12),
+    ],
+)
+def test_the_election_waits_only_while_galera_may_recover(changes: dict[str, Any], check: int, uptime: float) -> None:
+    assert first_acting_check(with_host(after_power_cut(**changes), uptime_seconds=uptime)) == check
+
+
+def test_a_member_that_boots_later_is_not_reported_at_once() -> None:
+    decisions = watch(with_host(after_power_cut(heard={"n2"}), uptime_seconds=8.0), 10)
+    assert {(decision.held_back, decision.actions, decision.notices) for decision in decisions} == {
+        ("the machine has just booted", (), ())
+    }
+
+
 @pytest.mark.parametrize(
     "earlier",
     [

@@ -40,7 +40,7 @@ class Policy:
     lease_owner: str = AGENT_OWNER
     """Leases whose owner has this prefix do not block repairs."""
     boot: float = 30.0
-    """Grace period after boot, for the services to start."""
+    """Grace period after boot, for the services to start. It does not delay the database election."""
 
     def earned(self, stable_seconds: float) -> int:
         """Return the number of attempts restored after this many seconds without the symptom."""
@@ -132,7 +132,9 @@ def decide(view: View, memory: Memory, now: float, policy: Policy) -> Decision:
         reset = {key: replace(incident, looks=0) for key, incident in memory.items()}
         return Decision(reset, held_back=reason)
     draft = _Draft(view, now, policy)
-    relevant = (symptom for symptom in symptoms(view) if symptom.service in policy.services)
+    relevant = [symptom for symptom in symptoms(view) if symptom.service in policy.services]
+    if view.own.host.uptime_seconds < policy.boot:
+        relevant = [symptom for symptom in relevant if symptom.each_its_part]
     active = {symptom.key: symptom for symptom in relevant if not is_suppressed(view, symptom)}
     for symptom in active.values():
         _handle_incident(draft, _update_incident(memory.get(symptom.key), symptom, draft))
@@ -248,7 +250,7 @@ def blocked_reason(view: View, policy: Policy) -> str | None:
             return f"{vote.owner} holds the lease for: {vote.purpose}"
     if host.package_lock:
         return "the package manager is running"
-    if host.uptime_seconds < policy.boot:
+    if host.uptime_seconds < policy.boot and len(view.heard) < len(view.config.members):
         return "the machine has just booted"
     services = [service for service in enabled_services(view.config.terms) if service in drainable(view.config.terms)]
     drains = [drain for service in services if (drain := view.own.drained(service))]

@@ -30,6 +30,7 @@ from trivet.node.services.database import clients
 from trivet.node.services.database import collect as database
 from trivet.node.services.database.election import MemberReport, elect, is_known_uuid, start_mode
 from trivet.node.services.database.facts import DatabaseFacts
+from trivet.node.services.host.collect import is_locked
 from trivet.node.specs import database as contract
 
 TIMEOUT_SECONDS = 5.0
@@ -38,7 +39,7 @@ REPORT_ATTEMPTS = 5
 STOP_SECONDS = 900.0
 """Matches the unit's own stop timeout."""
 KILL_GRACE_SECONDS = 10.0
-"""Grace period before a server that is still waiting for its cluster is killed."""
+"""Grace period before a server that has opened its data, but is waiting for its cluster, is killed."""
 RECOVER_SECONDS = 86400.0
 """Practically no limit: InnoDB applies its redo log first, and an interrupted recovery starts again."""
 START_SECONDS = 900.0
@@ -151,18 +152,22 @@ def collect_report(config: NodeConfig) -> MemberReport:
 
 
 def build_report(node: str, facts: DatabaseFacts) -> MemberReport:
+    recovering = facts.error is not None and is_recovering()
+    saved_view = _read_saved_view()
     state = MemberReport(
         node=node,
         unit=facts.unit,
         process=is_server_running(),
-        recovering=facts.error is not None and is_recovering(),
+        recovering=recovering,
+        initializing=facts.unit == "activating" and not recovering and is_data_open(),
         answers=facts.error is None,
         component=facts.cluster_status if facts.wsrep else "",
         synced=facts.cluster_status == "Primary" and facts.ready and facts.state in ("Synced", "Donor/Desynced"),
         standalone=facts.error is None and not facts.wsrep,
         transfer=facts.transfer,
         safe_to_bootstrap=facts.safe_to_bootstrap,
-        view_saved=_has_content(MARIADB_DIRECTORY / "gvwstate.dat"),
+        view_saved=bool(saved_view),
+        view_size=saved_view.count(b"\nmember:"),
         databases=list_databases(MARIADB_DIRECTORY),
     )
     return _with_position(state, facts)
@@ -224,7 +229,8 @@ def stop_server(config: NodeConfig, *, may_kill: bool) -> None:
     run_command(["systemctl", "stop", "--no-block", database.UNIT], TIMEOUT_SECONDS)
     started = time.monotonic()
     while is_server_running() and time.monotonic() - started < STOP_SECONDS:
-        if may_kill and time.monotonic() - started > KILL_GRACE_SECONDS and is_waiting_for_cluster(config):
+        is_due = not is_data_open() or time.monotonic() - started > KILL_GRACE_SECONDS
+        if may_kill and is_due and is_waiting_for_cluster(config):
             run_command(["systemctl", "kill", "--signal=KILL", database.UNIT], TIMEOUT_SECONDS)
             may_kill = False
         time.sleep(STOP_POLL_SECONDS)
@@ -335,6 +341,11 @@ def is_recovering() -> bool:
     return any(b"--wsrep-recover" in argv or b"--wsrep_recover" in argv for argv in _server_arguments())
 
 
+def is_data_open() -> bool:
+    """Return whether a server has started its storage engines. Aria is among the first, and locks this file."""
+    return is_locked(MARIADB_DIRECTORY / "aria_log_control")
+
+
 def _server_arguments() -> Iterator[list[bytes]]:
     for entry in PROCESSES.iterdir():
         if entry.name.isdigit():
@@ -351,8 +362,8 @@ def list_databases(directory: Path) -> tuple[str, ...]:
     return tuple(sorted(name for name in names - SYSTEM_DATABASES if not name.startswith((".", "#"))))
 
 
-def _has_content(path: Path) -> bool:
+def _read_saved_view() -> bytes:
     try:
-        return path.stat().st_size > 0
+        return (MARIADB_DIRECTORY / "gvwstate.dat").read_bytes()
     except FileNotFoundError:
-        return False
+        return b""

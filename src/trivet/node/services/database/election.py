@@ -40,6 +40,8 @@ class MemberReport:
     """A server process exists, inside the unit or not."""
     recovering: bool = False
     """A process is reading the position from InnoDB. After a crash it applies the redo log first, which takes long."""
+    initializing: bool = False
+    """The starting server has opened its data, which it does only after it has reached a primary component."""
     answers: bool = False
     """The server responds to queries."""
     component: str = ""
@@ -58,6 +60,8 @@ class MemberReport:
     safe_to_bootstrap: bool = False
     view_saved: bool = False
     """The last primary view is on disk (``pc.recovery``), so the member did not leave cleanly."""
+    view_size: int = 0
+    """The number of members in that view; 0 if unknown."""
     databases: tuple[str, ...] = ()
     """Non-system databases."""
     unreadable: str | None = None
@@ -211,6 +215,18 @@ def can_auto_recover(members: Sequence[Member], reports: Mapping[str, MemberRepo
     It needs every member of the last view. A member that left cleanly has no saved view.
     """
     return all(member.name in reports and reports[member.name].view_saved for member in members)
+
+
+def may_recover_unaided(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> bool:
+    """Return whether Galera may still restore the primary component, so that an election should wait.
+
+    Servers that respond merge again by themselves. Those that wait need exactly the members of their saved view, so
+    ``pc.recovery`` fails if the nodes lost power one after another and return together.
+    """
+    if not can_auto_recover(members, reports) or any(report.unit in STOPPED_STATES for report in reports.values()):
+        return False
+    has_smaller_view = any(0 < report.view_size < len(members) for report in reports.values())
+    return not has_smaller_view or any(report.answers for report in reports.values())
 
 
 def start_mode(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> str | None:

@@ -28,7 +28,7 @@ from trivet.node.health.flaps import flapping
 from trivet.node.services.database.clients import describe_client
 from trivet.node.services.database.collect import UNIT
 from trivet.node.services.database.command import START_SECONDS, STOP_SECONDS
-from trivet.node.services.database.election import Election, Outcome, can_auto_recover, elect
+from trivet.node.services.database.election import Election, Outcome, elect, may_recover_unaided
 from trivet.node.services.database.facts import DatabaseFacts
 from trivet.node.services.database.server import CLIENT
 from trivet.node.services.proxy.facts import WRITER_BACKEND, ProxiesFacts
@@ -116,13 +116,14 @@ def _is_out_of_sync(database: DatabaseFacts) -> bool:
 
 
 def _outage_symptoms(view: View) -> Iterator[Symptom]:
-    """Handle a cluster without a primary component: wait for ``pc.recovery``, then hold an election."""
+    """Handle a cluster without a primary component: hold an election, unless ``pc.recovery`` succeeds."""
     if any(_is_disabled(facts) for facts in view.heard.values()):
         return  # The members are being stopped or started on purpose.
     members = view.config.members
     election = elect(members, view.reports)
-    may_recover = _may_recover_unaided(view)
-    checks = PC_RECOVERY_CHECKS if may_recover else OUTAGE_CHECKS
+    is_refused = election.outcome is Outcome.REFUSED
+    may_recover = not is_refused and _may_recover(view)
+    checks = PC_RECOVERY_CHECKS if may_recover else OUTAGE_CHECKS if is_refused else DOWN_CHECKS
     outage = Symptom(
         service="database",
         subject="galera",
@@ -134,17 +135,19 @@ def _outage_symptoms(view: View) -> Iterator[Symptom]:
         next_command=election.next_command,
     )
     recovering = {name for name, report in view.reports.items() if report.recovering}
-    if election.outcome is Outcome.UNSETTLED and (view.config.name in recovering or (recovering and may_recover)):
+    if not is_refused and (view.config.name in recovering or (recovering and may_recover)):
         # With fewer checks here, those for pc.recovery count from the end of the last crash recovery.
-        yield replace(outage, looks=min(checks, TRANSIENT_CHECKS), waits=True)
+        yield replace(outage, looks=TRANSIENT_CHECKS if may_recover else checks, waits=True)
     else:
         yield _with_local_action(view, election, outage)
 
 
-def _may_recover_unaided(view: View) -> bool:
-    """Return whether Galera may still restore the primary component without an election."""
-    is_crashing = any("mariadb" in flapping(facts.host) for facts in view.heard.values())
-    return can_auto_recover(view.config.members, view.reports) and not is_crashing
+def _may_recover(view: View) -> bool:
+    """Return whether a primary component may still appear without an election."""
+    if any("mariadb" in flapping(facts.host) for facts in view.heard.values()):
+        return False
+    is_forming = any(report.initializing for report in view.reports.values())
+    return is_forming or may_recover_unaided(view.config.members, view.reports)
 
 
 def _is_disabled(facts: NodeFacts) -> bool:
