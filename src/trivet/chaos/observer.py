@@ -12,14 +12,16 @@ import json
 import subprocess
 import threading
 import time
+from dataclasses import replace
 from pathlib import Path
 from typing import Protocol, Self
 
 from trivet.chaos import watcher
+from trivet.chaos.faults import FAULTS
 from trivet.chaos.timeline import DetectorEvent, HealthSample
 from trivet.machines.remote import Nodes, observe
 from trivet.node.agent.events import CURRENT_FILE, EVENTS_DIRECTORY
-from trivet.node.health.facts import ClusterFacts
+from trivet.node.health.facts import ClusterFacts, NodeFacts
 from trivet.node.health.findings import State
 from trivet.node.specs.gateway import HAPROXY_SOCKET
 from trivet.node.status.assess import HealthReport
@@ -87,7 +89,8 @@ class LabObserver:
             started = time.time()
             observation = observe(self._nodes, pause_seconds=CHECK_PAUSE_SECONDS)
             self._facts = observation.facts
-            self._samples.append(health_sample(observation.verdict, started, time.time()))
+            sample = health_sample(observation.verdict, started, time.time())
+            self._samples.append(replace(sample, serving=serving_services(observation.facts)))
             self._ended.wait(CHECK_INTERVAL_SECONDS)
 
     def _watch(self, node: str) -> None:
@@ -113,6 +116,12 @@ def health_sample(report: HealthReport, started: float, finished: float) -> Heal
         text = f"{finding.state}: {finding.node or 'cluster'}: {finding.service}: {finding.reason}"
         problems.append(f"{text}; next: {finding.next_command}" if finding.next_command else text)
     return HealthSample(started, finished, report.state is State.HEALTHY, tuple(problems))
+
+
+def serving_services(facts: ClusterFacts) -> frozenset[str]:
+    """Return the services that at least one node provides."""
+    nodes = [node for node in facts.values() if isinstance(node, NodeFacts)]
+    return frozenset(service for service, faults in FAULTS.items() if any(map(faults.serves, nodes)))
 
 
 def _start_watcher(node: str) -> subprocess.Popen[str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass, field, replace
 from itertools import pairwise
 from typing import Any, Self
 
@@ -30,6 +30,10 @@ class ClientImpact:
         orders_again: the time from reverting the fault to the first accepted order.
         orders_acknowledged: None if the workload places no orders. Order goals are then ignored.
         orders_lost: acknowledged orders that are missing on some node; None if a node could not be checked.
+        failures_by_request: the number of failed requests for each kind of request, such as ``search``.
+        last_failure_seconds_by_request: the time from reverting the fault, or else from injecting it, to the start of
+            the last failed request of each kind; 0 if none failed after that.
+        last_failure_seconds: the largest of these; None in results of earlier versions.
     """
 
     requests: int
@@ -45,6 +49,9 @@ class ClientImpact:
     orders_acknowledged: int | None
     orders_lost: int | None
     orders_double: int | None
+    failures_by_request: dict[str, int] = field(default_factory=dict)
+    last_failure_seconds_by_request: dict[str, float] = field(default_factory=dict)
+    last_failure_seconds: float | None = None
 
     @property
     def failed(self) -> int:
@@ -67,6 +74,8 @@ class ScenarioResult:
         said: the problems reported at the timeout, with their suggested commands.
         left: the lab was still unhealthy after the manual repair.
         missed: the ways in which the goal was missed.
+        serving_again_seconds: see :func:`trivet.chaos.timeline.serving_again`.
+        last_failure_target_seconds: the scenario's target for ``customers.last_failure_seconds``, if it has one.
     """
 
     scenario: str
@@ -86,6 +95,8 @@ class ScenarioResult:
     said: tuple[str, ...] = ()
     left: bool = False
     missed: tuple[str, ...] = ()
+    serving_again_seconds: dict[str, float | None] = field(default_factory=dict)
+    last_failure_target_seconds: float | None = None
 
     @property
     def ok(self) -> bool:
@@ -136,6 +147,7 @@ def build_result(
         said=tuple(problems),
         left=still_unhealthy,
         missed=(*goal_violations(scenario.goal, impact), *_recovery_violations(scenario, needs_operator, problems)),
+        last_failure_target_seconds=scenario.goal.last_failure_target,
     )
 
 
@@ -151,12 +163,18 @@ def measure_impact(
     marks = {mark.phase: mark.at for mark in report.marks}
     other_gaps = [gap.seconds for url, gap in report.gateway_gaps.items() if homes[url] not in target_nodes]
     target_gaps = [gap.seconds for url, gap in report.gateway_gaps.items() if homes[url] in target_nodes]
-    writes = 0
+    since = marks.get("undone", marks.get("during", 0.0))
+    last_failures = {
+        request: round(max(0.0, (figures.last_failure_at or 0.0) - since), 1)
+        for request, figures in sorted(report.kinds.items())
+    }
+    failures: dict[str, int] = {}
     kinds: Counter[str] = Counter()
     for request, figures in report.kinds.items():
         failed = {kind: count for kind, count in figures.failures_by_kind.items() if kind not in ORDER_FAILURES}
-        writes += sum(failed.values()) if request in report.contract.writes else 0
+        failures[request] = sum(failed.values())
         kinds.update(failed)
+    writes = sum(failures.get(request, 0) for request in report.contract.writes)
     order_report = report.orders
     return ClientImpact(
         requests=report.total.requests,
@@ -172,6 +190,9 @@ def measure_impact(
         orders_acknowledged=order_report.acknowledged if order_report else None,
         orders_lost=order_report.missing if order_report and order_report.verified else None,
         orders_double=order_report.duplicates if order_report and order_report.verified else None,
+        failures_by_request=dict(sorted(failures.items())),
+        last_failure_seconds_by_request=last_failures,
+        last_failure_seconds=max(last_failures.values(), default=0.0),
     )
 
 
@@ -192,6 +213,7 @@ def goal_violations(goal: Goal, impact: ClientImpact) -> tuple[str, ...]:
         ("longest gap on the target's address", goal.home_gap, impact.home_gap),
         ("longest time without an order", goal.order_gap if has_orders else None, impact.order_gap),
         ("orders accepted again after", goal.orders_again if has_orders else None, impact.orders_again),
+        ("last failed request after", goal.last_failure, impact.last_failure_seconds),
     ):
         if limit is not None and (seconds is None or seconds > limit):
             problems.append(f"{name} {'never' if seconds is None else f'{seconds:.1f} s'} instead of {limit:g} s")

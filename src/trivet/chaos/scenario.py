@@ -107,6 +107,8 @@ class Goal:
         home_gap: the same for the target node's address.
         order_gap: the maximum seconds without an accepted order.
         orders_again: the maximum seconds from reverting the fault to the next accepted order.
+        last_failure: the maximum seconds from reverting the fault to the last failed request of any kind.
+        last_failure_target: the same on an otherwise idle machine. It is reported, but does not fail the scenario.
     """
 
     failed: int | None = None
@@ -115,6 +117,8 @@ class Goal:
     home_gap: float | None = None
     order_gap: float | None = None
     orders_again: float | None = None
+    last_failure: float | None = None
+    last_failure_target: float | None = None
 
     def __str__(self) -> str:
         limits = (
@@ -124,6 +128,8 @@ class Goal:
             ("gap on the target's address ≤ {:g} s", self.home_gap),
             ("order gap ≤ {:g} s", self.order_gap),
             ("orders resume in ≤ {:g} s", self.orders_again),
+            ("last failed request ≤ {:g} s", self.last_failure),
+            ("ideally ≤ {:g} s", self.last_failure_target),
         )
         return ", ".join(["0 orders lost", *(text.format(limit) for text, limit in limits if limit is not None)])
 

@@ -16,7 +16,7 @@ from trivet.chaos.observer import Observer
 from trivet.chaos.result import ScenarioResult, build_result, empty_result, measure_impact
 from trivet.chaos.scenario import Scenario, Targets, Where
 from trivet.chaos.scenarios import catalogue
-from trivet.chaos.timeline import HealthSample, find_recovery, first_detection, is_stable
+from trivet.chaos.timeline import HealthSample, find_recovery, first_detection, is_stable, serving_again
 from trivet.errors import ChaosHalted, NotBroken, TrivetError
 from trivet.node.health.facts import ClusterFacts
 from trivet.node.services.database.roles import writer
@@ -124,7 +124,7 @@ class ScenarioRun:
         load.mark("after")
         clock.sleep(timing.after)
         report = load.stop()
-        return build_result(
+        result = build_result(
             scenario,
             self._started_at,
             targets.victims,
@@ -134,6 +134,7 @@ class ScenarioRun:
             problems,
             still_unhealthy=still_unhealthy,
         )
+        return replace(result, serving_again_seconds=serving_again(observer.health_samples(), injected, undone))
 
     @contextmanager
     def _revert_on_error(self, targets: Targets) -> Iterator[None]:

@@ -22,6 +22,7 @@ COLUMNS = (
     "gap on other addresses",
     "gap on target address",
     "order gap",
+    "last failure",
     "orders lost",
     "manual repair",
     "goal",
@@ -44,10 +45,38 @@ def cells(row: ScenarioResult) -> tuple[str, ...]:
         _seconds(impact.other_gap),
         _seconds(impact.home_gap),
         _seconds(impact.order_gap),
+        _last_failure(impact, row.last_failure_target_seconds),
         _lost(impact),
         _human(row),
         _goal(row),
     )
+
+
+def _last_failure(impact: ClientImpact, target: float | None) -> str:
+    if not (seconds := impact.last_failure_seconds):
+        return NO_VALUE
+    by_request = impact.last_failure_seconds_by_request
+    text = f"{seconds:.1f} s ({max(by_request, key=by_request.__getitem__)})"
+    return text if target is None else f"{text}, {'within' if seconds <= target else 'above'} the target"
+
+
+def _details(row: ScenarioResult) -> str:
+    """Describe the failures of each kind of request, and when the services that stopped served again."""
+    impact = row.customers
+    if impact is None:
+        return ""
+    failures = [
+        f"{request} {count} (until {impact.last_failure_seconds_by_request[request]:g} s)"
+        for request, count in impact.failures_by_request.items()
+        if count
+    ]
+    services = [
+        f"{service} {'never' if seconds is None else f'{seconds:g} s'}"
+        for service, seconds in row.serving_again_seconds.items()
+        if seconds != 0
+    ]
+    groups = (("Failed", failures), ("Serving again", services))
+    return "".join(f" {title}: {', '.join(items)}." for title, items in groups if items)
 
 
 def _lost(impact: ClientImpact) -> str:
@@ -66,7 +95,7 @@ def _goal(row: ScenarioResult) -> str:
 def markdown(rows: Sequence[ScenarioResult]) -> str:
     """Format the table, each scenario's description, and the problems reported before each manual repair."""
     lines = [_table_row(COLUMNS), _table_row(["---"] * len(COLUMNS)), *(_table_row(cells(row)) for row in rows), ""]
-    lines += [f"- `{row.scenario}`: {row.sentence}. Goal: {row.goal}." for row in rows]
+    lines += [f"- `{row.scenario}`: {row.sentence}. Goal: {row.goal}.{_details(row)}" for row in rows]
     for row in rows:
         if row.said:
             lines += [

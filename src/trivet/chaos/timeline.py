@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from itertools import dropwhile
 
 
 @dataclass(frozen=True, slots=True)
@@ -15,6 +16,8 @@ class HealthSample:
     answered: float
     healthy: bool
     words: tuple[str, ...] = ()
+    serving: frozenset[str] = frozenset()
+    """The services that at least one node provides."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,6 +79,25 @@ def find_recovery(samples: Sequence[HealthSample], injected: float, undone: floa
     if undone is None or first_healthy.answered < undone:
         return Recovery(first_healthy.answered - injected, alone=True)
     return Recovery(max(0.0, first_healthy.answered - undone), alone=False)
+
+
+def serving_again(samples: Sequence[HealthSample], injected: float, undone: float | None) -> dict[str, float | None]:
+    """Return the seconds until a health check found each service serving again; None if none did.
+
+    They count from the revert, or else from the injection, and are 0 for a service that never stopped. Services that
+    did not serve before the injection, such as disabled ones, are omitted.
+    """
+    after = [sample for sample in samples if sample.asked >= injected]
+
+    def seconds(service: str) -> float | None:
+        rest = list(dropwhile(lambda sample: service in sample.serving, after))
+        first = next((sample.answered for sample in rest if service in sample.serving), None)
+        if first is None:
+            return None if rest else 0.0
+        return round(max(0.0, first - (undone or injected)), 1)
+
+    services = {service for sample in samples if sample.asked < injected for service in sample.serving}
+    return {service: seconds(service) for service in sorted(services)}
 
 
 def is_stable(samples: Sequence[HealthSample], since: float, stable: float) -> bool:

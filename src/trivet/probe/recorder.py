@@ -38,11 +38,12 @@ class _Group:
         self.requests = 0
         self.failures: Counter[str] = Counter()
         self.latency = LatencyHistogram()
+        self.last_failure_at: float | None = None
 
     def figures(self) -> RequestStats:
         p50, p90, p99 = (milliseconds(self.latency.percentile(percent)) for percent in (50, 90, 99))
         latency = Latency(p50, p90, p99, milliseconds(self.latency.maximum), milliseconds(self.latency.percentile(95)))
-        return RequestStats(self.requests, self.failures.total(), dict(self.failures), latency)
+        return RequestStats(self.requests, self.failures.total(), dict(self.failures), latency, self.last_failure_at)
 
 
 @dataclass(slots=True)
@@ -96,6 +97,8 @@ class Recorder:
         self._recent.append(latency)
         if outcome.failure is not None:
             second.failures += 1
+            for group in groups:
+                group.last_failure_at = max(group.last_failure_at or 0.0, round(outcome.due, 3))
             return self.add_failure(outcome)
         second.latencies.append(latency)
         for group in groups:

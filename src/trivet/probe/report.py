@@ -28,6 +28,8 @@ class RequestStats:
     failures: int
     failures_by_kind: dict[str, int]
     latency_ms: Latency
+    last_failure_at: float | None = None
+    """The scheduled start of the last failed request, in seconds from the start of the run."""
 
     @classmethod
     def from_json(cls, data: Json) -> Self:

@@ -139,6 +139,7 @@ def test_scenario_goals() -> None:
     assert by_name("kill-redis-session").goal.gap == 3
     assert by_name("power-off-writer").goal.other_gap == by_name("power-off-writer").goal.home_gap == 3
     assert by_name("power-off-all").goal.orders_again == 90
+    assert str(by_name("power-off-all").goal).endswith("last failed request ≤ 240 s, ideally ≤ 45 s")
 
 
 def test_targeted_units_are_installed_by_roles() -> None:

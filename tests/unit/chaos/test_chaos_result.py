@@ -9,8 +9,10 @@ from pathlib import Path
 
 import pytest
 
+from tests.unit import agent_views as views
 from tests.unit.chaos.fake_lab import URLS, report, request_stats
 from trivet.chaos.load import read_order_times
+from trivet.chaos.observer import serving_services
 from trivet.chaos.result import ScenarioResult, build_result, empty_result, goal_violations, measure_impact
 from trivet.chaos.scenario import Goal, Scenario, Where, possible
 from trivet.chaos.table import COLUMNS, cells, markdown, merge_results, read_rows, write
@@ -22,9 +24,17 @@ from trivet.chaos.timeline import (
     find_recovery,
     first_detection,
     is_stable,
+    serving_again,
 )
 from trivet.cli.chaos import results_table
 from trivet.errors import InputError
+from trivet.node.health.facts import Unreachable
+from trivet.node.services.cache.facts import CacheFacts
+from trivet.node.services.proxy.facts import ProxiesFacts, ProxyServer
+from trivet.node.services.rabbitmq.facts import Queues, RabbitmqFacts
+from trivet.node.services.search.facts import SearchFacts
+from trivet.probe import FailureKind
+from trivet.probe.recorder import Recorder, RequestOutcome
 from trivet.probe.report import Gap, Mark, Orders, WorkloadInfo
 
 SCENARIO = Scenario("kill-x", "services", "kill -9 of x", Where.QUIET, lambda _g, _a: None, limit=60)
@@ -103,6 +113,67 @@ def test_measures_when_orders_resume_after_the_revert() -> None:
     assert goal_violations(Goal(orders_again=90), never) == ("orders accepted again after never instead of 90 s",)
 
 
+def test_reports_and_judges_the_last_failed_request_of_each_kind() -> None:
+    recorder = Recorder([FIRST], "during", 10.0)
+    for request, due, failure in (
+        ("search", 95.0, FailureKind.STATUS_5XX),
+        ("search", 90.0, FailureKind.TIMEOUT),
+        ("search", 99.0, None),
+        ("order", 20.0, FailureKind.CONNECT_REFUSED),
+        ("home", 99.0, None),
+    ):
+        recorder.add(RequestOutcome(request, FIRST, "during", due, 100.0, None, failure))
+    recorder.add_failure(RequestOutcome("order", FIRST, "during", 99.0, 99.0, None, FailureKind.ORDER_LOST))
+    kinds = {request: group.figures() for request, group in recorder.kinds.items()}
+    marks = (Mark("before", 0.0), Mark("during", 10.0), Mark("undone", 40.0))
+    customers = measure_impact(report(marks, kinds), URLS, (), [])
+    assert customers.failures_by_request == {"home": 0, "order": 1, "search": 2}
+    assert customers.last_failure_seconds_by_request == {"home": 0.0, "order": 0.0, "search": 55.0}
+    assert goal_violations(Goal(last_failure=50), customers) == ("last failed request after 55.0 s instead of 50 s",)
+    assert measure_impact(report(marks[:2], kinds), URLS, (), []).last_failure_seconds == 85.0
+
+    scenario = replace(SCENARIO, goal=Goal(last_failure=240, last_failure_target=45))
+    row = build_result(scenario, "now", (), customers, None, Recovery(60.0, alone=False))
+    row = replace(row, serving_again_seconds={"cache": 0.0, "rabbitmq": None, "search": 56.5})
+    assert row.ok and ScenarioResult.from_dict(json.loads(json.dumps(row.to_dict()))) == row
+    text = markdown([row])
+    assert "| 55.0 s (search), above the target |" in text
+    assert "Failed: order 1 (until 0 s), search 2 (until 55 s). Serving again: rabbitmq never, search 56.5 s." in text
+
+
+def test_records_when_each_service_serves_again() -> None:
+    serving = [
+        "cache files rabbitmq search",
+        "cache files search",
+        "files",
+        "cache files",
+        "files search",
+        "cache files",
+    ]
+    samples = [
+        replace(sample, serving=frozenset(names.split()))
+        for sample, names in zip(health_samples("hxxxxx"), serving, strict=True)
+    ]
+    assert serving_again(samples, 101.5, 105.0) == {"cache": 2.0, "files": 0.0, "rabbitmq": None, "search": 4.0}
+    assert serving_again(samples, 101.5, None)["search"] == 7.5
+
+
+def test_a_service_that_runs_does_not_necessarily_serve() -> None:
+    proxies = ProxiesFacts(servers=(ProxyServer(backend="cache", server="n1", server_id=1, status="UP"),))
+    search = SearchFacts(status="yellow", cluster_uuid="a")
+    ready = views.with_services(views.node(1), proxies, search, CacheFacts(), RabbitmqFacts(up=True))
+    assert serving_services({"n1": ready, "n2": Unreachable("off")}) == {
+        "cache",
+        "database",
+        "files",
+        "rabbitmq",
+        "search",
+    }
+    leaderless = RabbitmqFacts(up=True, leaderless=Queues(count=1))
+    starting = views.with_services(ready, replace(search, status="red"), CacheFacts(current=False), leaderless)
+    assert serving_services({"n1": starting}) == {"database", "files"}
+
+
 def test_order_gap_is_measured_between_accepted_orders() -> None:
     customers = measure_impact(report(), URLS, ("lab-1",), [30.5, 1.0, 2.0, 30.0])
     assert customers.order_gap == 28.0
@@ -165,7 +236,7 @@ def test_formats_the_markdown_table() -> None:
     text = markdown(sample_results())
     lines = text.splitlines()
     assert lines[2] == (
-        "| kill-x | 1.0 s (haproxy) | 6.0 s | 0 | 0 | 0.10 s | 0.20 s | 0.20 s | 0.00 s | 0 of 300 | no | met |"
+        "| kill-x | 1.0 s (haproxy) | 6.0 s | 0 | 0 | 0.10 s | 0.20 s | 0.20 s | 0.00 s | – | 0 of 300 | no | met |"
     )
     assert "never" in lines[3] and "missed: not healthy within 60 s" in lines[3] and "| yes |" in lines[3]
     assert "skipped: one clock" in lines[4]

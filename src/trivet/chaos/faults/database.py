@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from trivet.chaos.faults.kinds import DATA, NO_FAILURE, Daemon, Faults, script
 from trivet.chaos.scenario import FaultInjector, Goal, Scenario, Targets, Where
+from trivet.node.services.database.repair import serves_database
 from trivet.node.specs.database import DATA_DIRECTORY
 
 REJOIN_SECONDS = 300.0
@@ -60,4 +61,5 @@ FAULTS = Faults(
         Daemon("mariadb-writer", "MariaDB", "mariadb.service", Where.WRITER, Goal(gap=1), limit=240),
     ),
     damages=corruption_scenarios,
+    serves=serves_database,
 )

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from trivet.chaos.faults.kinds import DATA, FROZEN_SECONDS, SERVICES, STOPPED_SECONDS, Daemon, Faults
 from trivet.chaos.scenario import Act, FaultInjector, Scenario, Targets, Where, possible
 from trivet.node.services.files.collect import RUN_DIRECTORY
+from trivet.node.services.files.facts import FilesFacts
 from trivet.node.specs.files import BRICK, MOUNT, VOLUME
 
 SPLIT_FILE = "var/trivet-chaos-split-brain"
@@ -109,4 +110,5 @@ FAULTS = Faults(
     ),
     processes=brick_scenarios,
     damages=corruption_scenarios,
+    serves=lambda facts: facts.of(FilesFacts).writable,
 )

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
 from trivet.chaos.scenario import Act, FaultInjector, Goal, Scenario, Targets, Where
+from trivet.node.health.facts import NodeFacts
 
 SERVICES, DATA = "services", "data"
 """The scenario groups that services contribute to."""
@@ -47,11 +48,13 @@ class Faults:
         daemons: its systemd units.
         processes: scenarios for its processes that have no unit.
         damages: scenarios that corrupt its state.
+        serves: whether a node provides the service. Results record when one does again.
     """
 
     daemons: tuple[Daemon, ...] = ()
     processes: Callable[[], Iterable[Scenario]] = tuple
     damages: Callable[[], Iterable[Scenario]] = tuple
+    serves: Callable[[NodeFacts], bool] = lambda _facts: False
 
 
 def script(command: str) -> Act:

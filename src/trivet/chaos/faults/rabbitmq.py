@@ -4,7 +4,10 @@
 from __future__ import annotations
 
 from trivet.chaos.faults.kinds import NO_FAILURE, Daemon, Faults
+from trivet.node.services.rabbitmq.facts import RabbitmqFacts
+from trivet.node.services.rabbitmq.repair import is_serving
 
 FAULTS = Faults(
-    daemons=(Daemon("rabbitmq", "RabbitMQ", "rabbitmq-server.service", goal=NO_FAILURE, limit=300, optional=True),)
+    daemons=(Daemon("rabbitmq", "RabbitMQ", "rabbitmq-server.service", goal=NO_FAILURE, limit=300, optional=True),),
+    serves=lambda facts: is_serving(facts) and not facts.of(RabbitmqFacts).leaderless.count,
 )

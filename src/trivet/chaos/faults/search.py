@@ -4,9 +4,18 @@
 from __future__ import annotations
 
 from trivet.chaos.faults.kinds import NO_FAILURE, Daemon, Faults
+from trivet.node.health.facts import NodeFacts
+from trivet.node.services.search.facts import SearchFacts
+
+
+def serves(facts: NodeFacts) -> bool:
+    search = facts.of(SearchFacts)
+    return search.in_cluster and search.status != "red"
+
 
 FAULTS = Faults(
     daemons=(
         Daemon("search", "the search engine", "opensearch.service elasticsearch.service", goal=NO_FAILURE, limit=300),
-    )
+    ),
+    serves=serves,
 )

@@ -11,7 +11,7 @@ GROUP = "power"
 OFF_SECONDS = 30.0
 RECOVERY_SECONDS = 300.0
 ONE_NODE_GOAL = Goal(other_gap=3, home_gap=3)
-ALL_NODES_GOAL = Goal(orders_again=90)
+ALL_NODES_GOAL = Goal(orders_again=90, last_failure=240, last_failure_target=45)
 
 
 def scenarios() -> Iterator[Scenario]:
