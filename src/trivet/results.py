@@ -42,6 +42,8 @@ class ResultKind(StrEnum):
     NODE_LOSS = "node-loss"
     CONVERGE = "converge"
     """benchmarks/converge.py."""
+    SPEED = "speed"
+    """benchmarks/run: the speed goals, one row each."""
     OVERHEAD = "overhead"
     """benchmarks/rotation.py: the time per node, relative to a plain restart of its services and machine."""
     PUSH = "push"

@@ -51,7 +51,10 @@ def halted(run: Run, *words: str) -> None:
 def wait_until_two_serve(env: str) -> None:
     """Wait until the status is no longer broken. It cannot be healthy, because the current node is still drained."""
     deadline = time.monotonic() + HEALTHY_SECONDS
-    while subprocess.run(["trivet", "status", env], capture_output=True, timeout=120).returncode not in (0, 1):
+    while subprocess.run(["trivet", "status", env, "--fresh"], capture_output=True, timeout=120).returncode not in (
+        0,
+        1,
+    ):
         assert time.monotonic() < deadline, f"{env} is still broken: trivet status {env}"
         time.sleep(2)
 

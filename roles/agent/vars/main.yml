@@ -19,7 +19,7 @@ __agent_files:
 # A read-only login. Its shell runs only trivet-agent, and sudo restricts the arguments.
 __agent_observer_home: /var/lib/trivet/observer
 # The queries of `trivet status` and `trivet activity events`.
-__agent_observer_questions: [collect, collect --without-heal, events --since *, journal list, journal read *]
+__agent_observer_questions: [collect, collect --cached, collect --without-heal, events --since *, journal list, journal read *]
 __agent_observer_files:
   - {src: observer.sh.j2, dest: /usr/local/lib/trivet/observer, mode: "0755"}
   - {src: observer.sudoers.j2, dest: /etc/sudoers.d/trivet-observer, mode: "0440", validate: visudo --check --quiet --file=%s}

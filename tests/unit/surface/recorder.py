@@ -17,7 +17,16 @@ from tests.unit.surface import sandbox
 
 ENUMERATIONS = {"event", "state", "step", "kind", "service", "rule", "unit", "verb", "alert", "key"}
 """Keys whose values programs compare. For other keys, only the type is recorded."""
-MAPS = {"phases", "kinds", "served_by", "gateway_gaps", "failures_by_kind"}
+MAPS = {
+    "phases",
+    "kinds",
+    "served_by",
+    "gateway_gaps",
+    "failures_by_kind",
+    "failures_by_request",
+    "last_failure_seconds_by_request",
+    "serving_again_seconds",
+}
 """Objects with nondeterministic keys."""
 TYPES = {bool: "boolean", int: "number", float: "number", str: "string", list: "array", dict: "object"}
 VARYING = re.compile(r"[0-9a-f]{8,}")

@@ -263,7 +263,9 @@ class Healer:
         has_problem = bool(failures or self._active_incidents)
         now = time.monotonic()
         due = now - self._last_check >= self._settings.look_seconds
-        return due or restarted or (has_problem and now < self._frequent_checks_until)
+        # Every healer has a part in an election, however long the outage has lasted.
+        is_electing = any(self._memory[key].symptom.each_its_part for key in self._active_incidents)
+        return due or restarted or is_electing or (has_problem and now < self._frequent_checks_until)
 
     def _find_failures(self) -> tuple[str, ...]:
         # A check that is still running in another thread would count as hung.
