@@ -12,7 +12,7 @@ __search_disabled: "/var/lib/trivet/disabled-units/{{ search_engine }}"
 __search_formed: "/var/lib/{{ search_engine }}/trivet-cluster"
 # On tmpfs, so the list of initial nodes never survives a reboot.
 __search_formation: /run/trivet-search.env
-# Exists from tasks/start_async.yml until tasks/start.yml completes.
+# Exists from tasks/start_async.yml until tasks/start.yml completes. Its settings apply only to that start.
 __search_begun: "/run/systemd/system/{{ __search_unit }}.d/trivet-begun.conf"
 __search_package_cache: /var/cache/trivet
 __search_keyring: /etc/apt/keyrings/trivet-search.asc

@@ -8,14 +8,16 @@ waits longer, repairs, and explains what is wrong.
 from __future__ import annotations
 
 import argparse
+import os
 from collections.abc import Iterable
 from contextlib import suppress
+from pathlib import Path
 
 from trivet.node.agent import drift, sizing
 from trivet.node.common.arguments import Config, Response, Subparsers, add_command, add_group
 from trivet.node.common.command import PROGRAM, run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.common.wait import wait_until
+from trivet.node.common.wait import attempts, wait_until
 from trivet.node.health.config import DISABLED_UNITS_DIRECTORY, PENDING_DIRECTORIES, NodeConfig
 from trivet.node.services.application import command as release
 from trivet.node.services.application.cron import units as cron_jobs
@@ -28,6 +30,8 @@ from trivet.node.specs.registry import enabled_services, service_of_unit
 
 SYSTEMD_SECONDS = 600.0
 WAIT_SECONDS = 60.0
+SPAWN_SECONDS = 3.0
+STARTING_NICENESS = 15
 CRON_UNIT = "trivet-cron"
 ACME_TIMER = "trivet-acme.timer"
 ALWAYS_RUNNING = ("host", "mesh")
@@ -75,7 +79,9 @@ def run_start(_args: argparse.Namespace, config: Config) -> Response:
     """After a boot, this only waits: systemd has queued the same jobs."""
     units = _units_by_service(NodeConfig.from_mapping(config))
     _reset_start_limits(_flattened(units))
-    _systemctl("start", ["--no-block", *units.pop("search")])
+    (engine,) = units.pop("search")
+    _systemctl("start", ["--no-block", engine])
+    _lower_priority_while_starting(engine)
     _systemctl("start", [*_flattened(units), "trivet-release", CRON_UNIT])
     # Starts an instance that was stopped after trivet-release had run.
     run_command([PROGRAM, "release", "sync", "--wait", str(WAIT_SECONDS)], SYSTEMD_SECONDS)
@@ -101,6 +107,25 @@ def _units_by_service(node: NodeConfig) -> dict[str, list[str]]:
 
 def _flattened(units: dict[str, list[str]]) -> list[str]:
     return [unit for names in units.values() for unit in names]
+
+
+def _lower_priority_while_starting(unit: str) -> None:
+    """Do what the search role's begun.conf does for a start by Ansible. The unit restores its priority when ready."""
+
+    def starting_pid() -> int:
+        output = run_command(["systemctl", "show", "--property=SubState,MainPID", unit], WAIT_SECONDS).stdout
+        state = dict(line.split("=", 1) for line in output.splitlines())
+        return int(state["MainPID"]) if state["SubState"] == "start" else 0
+
+    def set_niceness(pid: int, niceness: int) -> None:
+        for thread in Path(f"/proc/{pid}/task").glob("*"):
+            with suppress(OSError):
+                os.setpriority(os.PRIO_PROCESS, int(thread.name), niceness)
+
+    if pid := next(filter(None, (starting_pid() for _ in attempts(SPAWN_SECONDS, 0.1))), 0):
+        set_niceness(pid, STARTING_NICENESS)
+        if not starting_pid():
+            set_niceness(pid, 0)
 
 
 def _reset_start_limits(units: Iterable[str]) -> None:
