@@ -13,6 +13,7 @@ from tests.failures.commands import Run, describe_failures, healthy, incus, meas
 from trivet.api import Environment
 from trivet.machines.lab import LabState
 from trivet.node.common.wait import wait_until
+from trivet.node.specs.gateway import CERTIFICATE_FILE
 from trivet.paths import shop_directory
 from trivet.probe import ProbeReport
 
@@ -62,9 +63,31 @@ def cron_runs(node: str, since: int) -> list[tuple[int, str]]:
     return [(int(minute), name) for minute, name in rows if int(minute) >= since]
 
 
+def served_certificates(lab: LabState) -> set[str]:
+    read = "openssl s_client -connect {}:443 </dev/null 2>/dev/null | openssl x509 -noout -fingerprint"
+    return {on(lab.nodes[0].name, read.format(node.address)) for node in lab.nodes}
+
+
+def install_expiring_certificate(lab: LabState) -> set[str]:
+    new = "openssl req -x509 -newkey rsa:2048 -nodes -days 1 -subj /CN=shop.example -keyout /dev/stdout"
+    pem = on(lab.nodes[0].name, new)
+    for node in lab.nodes:
+        on(node.name, f"echo '{pem}' >{CERTIFICATE_FILE.default} && systemctl reload haproxy")
+    return served_certificates(lab)
+
+
+def obstacle(node: str) -> str:
+    """Return why a resize of the node would need Ansible."""
+    return json.loads(on(node, "trivet-agent services check || true")).get("error", "")
+
+
 @pytest.mark.piece(number=6)
 def test_packages_are_upgraded_while_the_node_is_drained(environment: Environment, lab: LabState) -> None:
-    node = lab.nodes[0].name
+    """The rollout also renews an expiring certificate, on all nodes."""
+    node, other = (node.name for node in lab.nodes[:2])
+    assert obstacle(other) == ""
+    expiring = install_expiring_certificate(lab)
+    assert "due for renewal" in obstacle(other)
     publish(node, "1.0")
     on(node, f"apt-get update -q && apt-get install -y -q {PACKAGE}")
     publish(node, "2.0")
@@ -76,6 +99,8 @@ def test_packages_are_upgraded_while_the_node_is_drained(environment: Environmen
     try:
         report = measure(environment, work)
         assert installed(node) == "2.0"
+        assert len(renewed := served_certificates(lab)) == 1 and renewed.isdisjoint(expiring)
+        assert "trust store" in obstacle(other)
         check(report, lab, "packages of one node upgraded")
     finally:
         on(node, f"apt-get purge -y -q {PACKAGE}; rm -rf {REPOSITORY} /etc/apt/sources.list.d/trivet-failures.list")

@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import json
-from pathlib import Path
 
 import pytest
 from testinfra.host import Host
@@ -12,35 +11,27 @@ from testinfra.host import Host
 from tests.deploying import RATE
 from trivet.api import Environment, measured
 from trivet.changes.run.directories import reports_directory
+from trivet.changes.run.events import Progressed
 from trivet.machines.lab import Lab, LabState
-from trivet.node.specs.gateway import CERTIFICATE_FILE
+from trivet.node.specs.sizing import sizing
 from trivet.paths import state_directory
 
 pytestmark = pytest.mark.core
 
-LEAST_REQUESTS = 140 * RATE
+LEAST_REQUESTS = 60 * RATE
 
 
-def served(node: Host, address: str) -> str:
-    """Return the fingerprint and expiry date of the certificate served at an address."""
-    connect = f"openssl s_client -connect {address}:443 </dev/null 2>/dev/null"
-    return node.check_output(f"{connect} | openssl x509 -noout -fingerprint -enddate")
+def test_upscale_under_load(lab: LabState, nodes: list[Host]) -> None:
+    """Two nodes need no playbook. The third has a changed file, so Ansible configures it."""
+    environment, events = Environment.load(lab.name), []
+    nodes[1].check_output("echo '# edited' >>/etc/nginx/nginx.conf")
 
+    def listen(event) -> None:
+        print(event)
+        events.append(event)
 
-@pytest.fixture
-def ending(lab: LabState, nodes: list[Host]) -> str:
-    """Install a certificate that expires tomorrow on all nodes."""
-    new = "openssl req -x509 -newkey rsa:2048 -nodes -days 1 -subj /CN=shop.example -keyout /dev/stdout"
-    pem = nodes[0].check_output(f"{new} 2>/dev/null")
-    for node in nodes:
-        node.check_output(f"echo '{pem}' >{CERTIFICATE_FILE.default} && systemctl reload haproxy")
-    return served(nodes[0], lab.nodes[0].address)
-
-
-def test_upscale_under_load(lab: LabState, nodes: list[Host], ending: str, tmp_path: Path) -> None:
-    environment = Environment.load(lab.name)
     report, rollout = measured(
-        environment.description, RATE, lambda listener: environment.upscale("12", listener=listener), listener=print
+        environment.description, RATE, lambda listener: environment.upscale("12", listener=listener), listener=listen
     )
     (state_directory() / lab.name / "rotation-report.json").write_text(json.dumps(report.to_json()))
     assert report.total.failures == 0, report.failures
@@ -52,8 +43,17 @@ def test_upscale_under_load(lab: LabState, nodes: list[Host], ending: str, tmp_p
     target = LabState.load(lab.name).node_size("12")
     assert {(node.cpus, node.memory_mib) for node in Lab(lab.name).status().nodes} == {(target.cpus, target.memory_mib)}
     assert [line["kind"] for line in rollout.lines][-2:] == ["snapshot", "done"]
-    renewed = {served(nodes[0], node.address) for node in lab.nodes}
-    assert len(renewed) == 1 and ending not in renewed
+    by_ansible = [event.node for event in events if isinstance(event, Progressed) and "with Ansible" in event.text]
+    assert by_ansible == [lab.nodes[1].name]
+    assert not nodes[1].file("/etc/nginx/nginx.conf").contains("edited")
+    for node in nodes:
+        memory_mib = int(node.check_output("awk '/MemTotal/ {print int($2 / 1024)}' /proc/meminfo"))
+        sized = sizing({"cpus": target.cpus, "memory_mib": memory_mib})
+        assert (
+            int(node.check_output("mariadb -Ne 'SELECT @@innodb_buffer_pool_size >> 20'"))
+            >= sized["mariadb_buffer_pool_mib"]
+        )
+        assert f"-Xmx{sized['search_heap_mib']}m" in node.check_output("ps -ww -o args= -C java")
     # An earlier lab with this name may have left reports.
     newest = max(reports_directory(lab.name).glob("*-resize.json"), key=lambda path: path.stat().st_mtime)
     saved = json.loads(newest.read_text())

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from trivet.node.agent import drift, sizing
 from trivet.node.common.arguments import Config, Response, Subparsers, add_command, add_group
-from trivet.node.common.command import PROGRAM, run_command
+from trivet.node.common.command import PROGRAM, ProgramFailed, run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.common.wait import attempts, wait_until
 from trivet.node.health.config import DISABLED_UNITS_DIRECTORY, PENDING_DIRECTORIES, NodeConfig
@@ -25,7 +25,7 @@ from trivet.node.services.files.command import gluster, pending_entries
 from trivet.node.services.rabbitmq import command as rabbitmq
 from trivet.node.services.redis import command as redis
 from trivet.node.services.search.command import has_joined
-from trivet.node.specs import files, search, web
+from trivet.node.specs import files, gateway, search, web
 from trivet.node.specs.registry import enabled_services, service_of_unit
 
 SYSTEMD_SECONDS = 600.0
@@ -46,11 +46,12 @@ def add_commands(subparsers: Subparsers) -> None:
     add_command(commands, "join", run_join, "wait until the search engine has joined its cluster")
 
 
-def run_check(_args: argparse.Namespace, _config: Config) -> Response:
+def run_check(_args: argparse.Namespace, config: Config) -> Response:
     for action, directory in {**PENDING_DIRECTORIES, "start": DISABLED_UNITS_DIRECTORY}.items():
         if names := sorted(path.name for path in directory.glob("[!.]*")):
             raise AgentError(f"a {action} of {', '.join(names)} is pending")
     sizing.check_sized()
+    _check_certificate(NodeConfig.from_mapping(config).terms[gateway.CERTIFICATE_RENEWAL_DAYS])
     return {"roles": drift.configuration_state()}
 
 
@@ -95,6 +96,17 @@ def run_join(_args: argparse.Namespace, config: Config) -> Response:
     if not wait_until(lambda: has_joined(node), WAIT_SECONDS, 0.25):
         raise AgentError("the search engine has not joined its cluster")
     return {}
+
+
+def _check_certificate(renewal_days: int) -> None:
+    """Raise AgentError if the role haproxy would renew the certificate, or add it to the trust store."""
+    read = ["openssl", "x509", "-in", str(gateway.CERTIFICATE_FILE.default)]
+    try:
+        run_command([*read, "-checkend", str(renewal_days * 86400)], WAIT_SECONDS)
+    except ProgramFailed as error:
+        raise AgentError("the certificate is due for renewal") from error
+    if run_command(read, WAIT_SECONDS).stdout != gateway.TRUSTED_FILE.default.read_text(encoding="ascii"):
+        raise AgentError("the certificate is not in the trust store")
 
 
 def _units_by_service(node: NodeConfig) -> dict[str, list[str]]:

@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A second converge changes nothing. It runs through Trivet, which records it for the rollouts of later tests."""
+
+from __future__ import annotations
+
+import pytest
+
+from trivet.api import Environment
+from trivet.machines.lab import LabState
+
+pytestmark = [pytest.mark.core, pytest.mark.every_piece]
+
+
+def test_second_converge_changes_nothing(lab: LabState) -> None:
+    assert Environment.load(lab.name).converge(full=True).changed == 0
