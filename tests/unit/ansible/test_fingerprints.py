@@ -39,11 +39,11 @@ def differing(one, other):
         ({"database_extra_settings": {"a": 1}}, {"database"}),
         ({"store_database_name": "other"}, {"application"}),
         ({"php_fpm_extensions": ["gmp"]}, {"application", "base", "php_fpm"}),
+        ({"trivet_size": "12"}, set()),
         # Read by plugins, or of unknown use.
         ({"cache_enabled": True}, TAGS),
         ({"database_port": 3307}, TAGS),
         ({"mariadb_galera_port": 3307}, TAGS),
-        ({"trivet_size": "12"}, TAGS),
         ({"my_own": 1}, TAGS),
     ],
 )
@@ -75,3 +75,19 @@ def test_group_membership_affects_every_role(of):
 )
 def test_role_with_unknown_inputs_has_no_fingerprint(of, variables, expected):
     assert {tag for tag, fingerprint in of(variables).items() if fingerprint is None} == expected
+
+
+@pytest.mark.parametrize(
+    ("value", "is_sized"),
+    [
+        (512, False),
+        ("search_heap_mib", False),
+        ("{{ other }}", False),
+        ("{{ trivet_sizing.memory_mib // 2 }}", True),
+        ("{{ php_fpm_max_children * 10 }}", True),
+        ({"a": ["{{ ansible_facts['memtotal_mb'] }}"]}, True),
+    ],
+)
+def test_variables_computed_from_the_size_are_found(of, value, is_sized):
+    of({"trivet_sizing": "{{ ansible_facts['memtotal_mb'] }}"}, {"my_own": value})
+    assert fingerprints.size_expressions(Mock()) == ["my_own"] * is_sized
