@@ -18,7 +18,7 @@ from trivet.changes.rollout.cluster import LiveCluster
 from trivet.changes.rollout.priorities import CorePriorities
 from trivet.changes.rollout.status_cache import StatusCache
 from trivet.changes.rollout.steps import NodeSteps
-from trivet.errors import ChangeHalted, TrivetError
+from trivet.errors import ChangeHalted, RemoteError, TrivetError
 from trivet.machines.doctor import Machine
 from trivet.machines.remote import Nodes
 from trivet.machines.remote.result import UNREACHABLE_EXIT_CODE, RemoteResult
@@ -205,3 +205,15 @@ def test_a_resized_machine_may_be_slow_to_accept_ssh(world: World, monkeypatch, 
     monkeypatch.setattr(steps, "BOOT_SECONDS", limit)
     with pytest.raises(ChangeHalted, match="banner exchange") if halts else nullcontext():
         apply(world, Change(Kind.RESIZE, (NODE.name,), size="12"), Step.RESIZE)
+
+
+@pytest.mark.parametrize(("stderr", "is_full"), [("fallocate: No space left on device", True), ("", False)])
+def test_a_failed_start_names_a_full_disk(world: World, monkeypatch, stderr: str, is_full: bool) -> None:
+    def fail(*_arguments, **_options):
+        raise RemoteError("MariaDB failed")
+
+    monkeypatch.setattr(steps, "run_playbook", fail)
+    world.run = lambda *_arguments: RemoteResult(NODE.name, 0, "", stderr)
+    with pytest.raises(TrivetError, match="MariaDB failed") as raised:
+        apply(world, Change(Kind.PATCH, (NODE.name,)), Step.START)
+    assert ("the disk is full" in raised.value.message) == is_full

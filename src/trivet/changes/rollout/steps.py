@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from collections.abc import Mapping, Sequence
 from concurrent.futures import wait
@@ -39,7 +40,7 @@ from trivet.changes.rollout.service_hooks import (
 from trivet.changes.rollout.services.gateway import GatewayMove
 from trivet.changes.rollout.status_cache import StatusCache
 from trivet.changes.run.remote import log_roles
-from trivet.errors import ChangeHalted, RemoteError
+from trivet.errors import ChangeHalted, RemoteError, TrivetError
 from trivet.machines.ansible import run_playbook
 from trivet.machines.doctor import Machine, collect_facts
 from trivet.machines.providers import Provider, provider_for
@@ -48,6 +49,7 @@ from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
 from trivet.model.size import matches_size
 from trivet.node.common.wait import attempts
+from trivet.node.health.config import MARIADB_DIRECTORY
 from trivet.node.health.findings import State
 from trivet.node.services.parts import parts
 from trivet.node.specs.debian import RELEASES
@@ -303,10 +305,22 @@ class NodeSteps:
     def start(self) -> None:
         """Start the services, configured for the machine's current resources."""
         if not self._by_agent.attempt("start"):
-            self._playbook("rotation/start.yml", rotation_behind=list(LATE_SERVICES))
+            try:
+                self._playbook("rotation/start.yml", rotation_behind=list(LATE_SERVICES))
+            except TrivetError as error:
+                self._check_disk(error)
+                raise
             self._has_configured = True
         for hooks in self._hooks_of(LOOK_AHEAD_SERVICES):
             hooks.look_ahead(self._context)
+
+    def _check_disk(self, error: TrivetError) -> None:
+        """Halt with the likely cause of an error if the disk is full. The failed service could not even log it."""
+        script = 'for folder; do file=$(mktemp -p "$folder") && fallocate --length 64M "$file"; rm -f "$file"; done'
+        folders = (str(MARIADB_DIRECTORY), "/var/lib/trivet")
+        result = self._nodes.run(self._node, ["env", "LC_ALL=C", "sh", "-c", script, "sh", *folders])
+        if full := re.search("No space left on device|Disk quota exceeded", result.error):
+            raise ChangeHalted(f"the disk is full ({full[0]}): {error.message}", error.next_command) from error
 
     def check_readiness(self) -> None:
         """Wait until the environment is healthy, apart from this node's drain and its late-starting services.
