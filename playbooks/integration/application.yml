@@ -69,5 +69,6 @@
           - {path: "/etc/systemd/system/php{{ lookup('trivet.commerce.contract', 'php_fpm_version') }}-fpm.service", target: /dev/null}
           - {path: /etc/systemd/system/trivet-agent.service, target: /dev/null}
           - {path: /etc/systemd/system/trivet-heal.service, target: /dev/null}
+          - {path: /etc/systemd/system/trivet-sizing.service, target: /dev/null}
       vars:
         __application_shared: "{{ lookup('trivet.commerce.contract', 'files_mount') }}"
