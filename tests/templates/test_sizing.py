@@ -77,8 +77,14 @@ def test_every_sized_role_and_variable_is_known(production) -> None:
     assert using == set(SIZED_ROLES)
 
 
-def test_a_node_with_other_formulas_does_not_size_itself(tmp_path, monkeypatch) -> None:
-    own = "{{ {'cpus': 2, 'memory_mib': 3790} | trivet.commerce.sizing | combine({'search_heap_mib': 512}) }}"
+@pytest.mark.parametrize(
+    "own",
+    [
+        "{{ {'cpus': 2, 'memory_mib': 3790} | trivet.commerce.sizing | combine({'search_heap_mib': 512}) }}",
+        "{{ {'cpus': 2, 'memory_mib': 3000} | trivet.commerce.sizing }}",
+    ],
+)
+def test_a_node_with_its_own_sizing_does_not_size_itself(own, tmp_path, monkeypatch) -> None:
     install(tmp_path / "root", rendered(tmp_path / "own", (2, 3790), {"trivet_sizing": own}, ["agent"]), monkeypatch)
     assert sizing.run_apply(None, {}) == {"changed": []}
     with pytest.raises(AgentError, match="its own trivet_sizing"):
