@@ -3,12 +3,17 @@
 
 from __future__ import annotations
 
+import threading
+from concurrent.futures import ThreadPoolExecutor, wait
+
 import pytest
 import yaml
 
 from trivet.changes.rollout import lifecycle
 from trivet.changes.rollout.change import Change, Kind
 from trivet.errors import RemoteError
+from trivet.node.agent import lifecycle as on_node
+from trivet.node.common.errors import AgentError
 from trivet.paths import collection_root
 
 
@@ -76,6 +81,33 @@ def test_playbooks_continue_after_a_failed_step(node) -> None:
     node.failing = "start"
     assert node.attempts() == [True, False, False]
     assert node.log == ["continuing with Ansible: start failed"]
+
+
+@pytest.mark.parametrize("command", ["start", "join"])
+def test_playbooks_continue_after_an_earlier_run(node, command) -> None:
+    assert not lifecycle.AgentLifecycle(node, Change(Kind.RESIZE, ("node-1",))).attempt(command)
+    assert (node.ran, node.log) == ([], ["continuing with Ansible: an earlier run stopped this node"])
+
+
+def test_the_check_waits_for_a_running_stop(tmp_path, monkeypatch) -> None:
+    stopping, may_end = threading.Event(), threading.Event()
+
+    def slow_stop(_config):
+        stopping.set()
+        may_end.wait(30)
+        raise AgentError("stopped")
+
+    (tmp_path / "nginx").touch()
+    monkeypatch.setattr(on_node, "NODE_FILE", tmp_path / "node.json")
+    monkeypatch.setattr(on_node, "PENDING_DIRECTORIES", {"reload": tmp_path})
+    monkeypatch.setattr(on_node.NodeConfig, "from_mapping", slow_stop)
+    with ThreadPoolExecutor() as pool:
+        pool.submit(on_node.run_stop, None, {})
+        assert stopping.wait(30)
+        check = pool.submit(on_node.run_check, None, {})
+        is_waiting = not wait([check], 0.2).done
+        may_end.set()
+    assert is_waiting and "nginx is pending" in str(check.exception())
 
 
 def test_the_roles_are_those_that_the_playbook_starts() -> None:

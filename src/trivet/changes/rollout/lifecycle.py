@@ -20,19 +20,24 @@ ROLES = (
 
 
 class AgentLifecycle:
-    """Once a step has needed its playbook, so do the node's later steps: each playbook completes the one before."""
+    """Once a step has needed its playbook, so do the node's later steps: each playbook completes the one before.
+
+    A run that takes over a stopped node uses the playbooks too. The earlier run may have begun one, or left a fault.
+    """
 
     def __init__(self, context: NodeContext, change: Change) -> None:
         self._context = context
         self._needs_playbooks = change.needs_packages
+        self._has_stopped = False
 
     def attempt(self, command: str) -> bool:
         """Run ``services COMMAND`` on the node. Return False if the caller must run the step's playbook."""
         if self._needs_playbooks:
             return False
         try:
-            if not (reason := self._pending_configuration()):
+            if not (reason := self._reason_for_playbook(command)):
                 self._context.agent("services", command, timeout=TIMEOUT_SECONDS)
+                self._has_stopped = True
                 return True
         except RemoteError as error:
             reason = error.message
@@ -40,9 +45,12 @@ class AgentLifecycle:
         self._needs_playbooks = True
         return False
 
-    def _pending_configuration(self) -> str:
+    def _reason_for_playbook(self, command: str) -> str:
         """Return why the node may not match the inventory, or an empty string."""
-        recorded = self._context.agent("services", "check")["roles"]
+        # Must come first: it waits for a stop that an earlier run left running.
+        recorded = self._context.agent("services", "check", timeout=TIMEOUT_SECONDS)["roles"]
+        if command != "stop" and not self._has_stopped:
+            return "an earlier run stopped this node"
         if self._size_expressions:
             return f"the inventory computes {', '.join(self._size_expressions)} from the node's size"
         for role, fingerprint in self._fingerprints.items():

@@ -8,9 +8,10 @@ waits longer, repairs, and explains what is wrong.
 from __future__ import annotations
 
 import argparse
+import fcntl
 import os
-from collections.abc import Iterable
-from contextlib import suppress
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from trivet.node.agent import drift, sizing
@@ -18,7 +19,7 @@ from trivet.node.common.arguments import Config, Response, Subparsers, add_comma
 from trivet.node.common.command import PROGRAM, ProgramFailed, run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.common.wait import attempts, wait_until
-from trivet.node.health.config import DISABLED_UNITS_DIRECTORY, PENDING_DIRECTORIES, NodeConfig
+from trivet.node.health.config import DISABLED_UNITS_DIRECTORY, NODE_FILE, PENDING_DIRECTORIES, NodeConfig
 from trivet.node.services.application import command as release
 from trivet.node.services.application.cron import units as cron_jobs
 from trivet.node.services.files.command import gluster, pending_entries
@@ -46,6 +47,18 @@ def add_commands(subparsers: Subparsers) -> None:
     add_command(commands, "join", run_join, "wait until the search engine has joined its cluster")
 
 
+@contextmanager
+def _stop_lock() -> Iterator[None]:
+    """A stop continues after its controller is killed. The next run must not start the services before it ends."""
+    descriptor = os.open(NODE_FILE.parent, os.O_RDONLY)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX)
+        yield
+    finally:
+        os.close(descriptor)
+
+
+@_stop_lock()
 def run_check(_args: argparse.Namespace, config: Config) -> Response:
     for action, directory in {**PENDING_DIRECTORIES, "start": DISABLED_UNITS_DIRECTORY}.items():
         if names := sorted(path.name for path in directory.glob("[!.]*")):
@@ -55,6 +68,7 @@ def run_check(_args: argparse.Namespace, config: Config) -> Response:
     return {"roles": drift.configuration_state()}
 
 
+@_stop_lock()
 def run_stop(args: argparse.Namespace, config: Config) -> Response:
     node = NodeConfig.from_mapping(config)
     units = _units_by_service(node)
