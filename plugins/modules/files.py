@@ -120,7 +120,7 @@ options:
         type: str
         default: ""
   temporary:
-    description: A later task removes the files, so C(trivet converge) does not report their absence as drift.
+    description: The files are removed or replaced later, so C(trivet converge) does not report that as drift.
     type: bool
     default: false
     version_added: 0.3.0

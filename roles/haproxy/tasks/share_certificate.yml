@@ -36,6 +36,8 @@
         dest: "{{ __haproxy_certificate_file }}"
         mode: "0600"
     pending: [{reload: haproxy}]
+    # ACME or a renewal replaces it. certificate.yml has the drift check.
+    temporary: true
   no_log: true
 
 # A rollout runs on one node at a time, but clients that trust one node's certificate must get the same from the others.
