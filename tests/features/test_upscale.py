@@ -198,9 +198,10 @@ def test_metrics_store_catches_up_after_its_downtime(seen: Seen, environment: En
     # A query goes to the first node.
     first, *others = (node.name for node in environment.nodes)
     other = max(others, key=lambda node: abs(started(node) - started(first)))
-    ago = round(time.time() - started(first) - 150)
-    (rounds,) = query(environment, f'count_over_time(trivet_cpus{{instance="{other}"}}[3m] offset {max(ago, 20)}s)')
-    assert rounds["value"] == 12
+    # The first node's store was down in these 45 s. A longer range could reach the other node's own downtime.
+    ago = round(time.time() - started(first) - 15)
+    (rounds,) = query(environment, f'count_over_time(trivet_cpus{{instance="{other}"}}[45s] offset {max(ago, 20)}s)')
+    assert rounds["value"] == 3
 
 
 def test_no_unit_has_failed(seen: Seen, lab: LabState) -> None:
