@@ -32,7 +32,7 @@ search_watermark_low: 85%
 search_watermark_high: 90%
 search_watermark_flood_stage: 95%
 search_recovery_bytes_per_second: 100mb
-search_recovery_after_time: 10s
+search_recovery_after_time: 1m
 search_fault_detection_timeout: 5s
 search_fault_detection_retries: 2
 search_extra_settings: {}

@@ -93,7 +93,7 @@ argument_specs:
       search_recovery_after_time:
         description: After a full outage, how long two nodes wait for the third before rebuilding replicas.
         type: str
-        default: 10s
+        default: 1m
       search_fault_detection_timeout:
         description: Timeout of a fault detection check.
         type: str
