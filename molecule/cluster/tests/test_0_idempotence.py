@@ -12,4 +12,7 @@ pytestmark = [pytest.mark.core, pytest.mark.every_piece]
 
 
 def test_second_converge_changes_nothing(lab: LabState) -> None:
-    assert Environment.load(lab.name).converge(full=True).changed == 0
+    environment = Environment.load(lab.name)
+    # Backups include a copy of the inventory, which was the scenario's and is now the lab's.
+    assert environment.converge(tags=["backup"]).changed == 1
+    assert environment.converge(full=True).changed == 0
