@@ -7,6 +7,7 @@ import json
 import ssl
 import time
 
+import pytest
 from cryptography import x509
 from playwright.sync_api import expect
 
@@ -22,6 +23,18 @@ from trivet.node.specs.registry import settings_of
 from trivet.node.specs.service_spec import SettingValues
 from trivet.node.specs.solr import UNIT
 from trivet.operations.metrics import errors, metrics, trace
+
+
+def dropped_packets(environment: Environment) -> list[str]:
+    """Return each node's firewall rule for unencrypted packets, with its counter."""
+    rule = "nft list table inet trivet_mesh | grep 'counter packets .*not encrypted'"
+    return [on(node.name, rule) for node in environment.nodes]
+
+
+@pytest.fixture(scope="module", autouse=True)
+def dropped_at_start(environment: Environment) -> list[str]:
+    """A node that is still booting answers WireGuard's handshakes with ICMP errors, which are counted too."""
+    return dropped_packets(environment)
 
 
 def test_every_feature_is_on(lab: LabState) -> None:
@@ -44,10 +57,9 @@ def test_nodes_and_edge_have_a_dns_validated_certificate(environment: Environmen
     assert "Pebble" in certificate.issuer.rfc4514_string() and [name.value for name in names] == [ZONE]
 
 
-def test_no_unencrypted_traffic_between_nodes(environment: Environment) -> None:
-    """The firewall would drop it."""
-    for node in environment.nodes:
-        assert "packets 0 " in on(node.name, "nft list table inet trivet_mesh | grep 'not encrypted'")
+def test_no_unencrypted_traffic_between_nodes(environment: Environment, dropped_at_start: list[str]) -> None:
+    """The firewall would have dropped it during the tests above."""
+    assert dropped_packets(environment) == dropped_at_start
 
 
 def test_the_application_gets_its_solr_core(environment: Environment) -> None:
