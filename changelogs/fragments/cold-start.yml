@@ -8,4 +8,4 @@ minor_changes:
 bugfixes:
   - agent - a long InnoDB crash recovery is no longer interrupted and repeated after an outage of all nodes.
   - agent - a node that returns late from a power cut no longer causes a needless database election.
-  - rabbitmq - brokers that start together no longer wait five minutes after one connection between them has failed.
+  - rabbitmq - a starting broker retries its failed connections to the other members. Mnesia tries each only once.
