@@ -14,6 +14,7 @@ from testinfra.host import Host
 from trivet.api import measured
 from trivet.changes.deploy import DeployReport, Deploys, Source
 from trivet.model import Environment
+from trivet.node.common import standby
 from trivet.operations.deploy import DEPLOY_TIMEOUT_SECONDS, build_and_plan
 from trivet.paths import state_directory
 
@@ -52,7 +53,8 @@ def leaves_nothing(nodes: list[Host]) -> None:
         assert json.loads(node.check_output("trivet-agent cron list"))["paused"] is None
         assert not node.file("/etc/nginx/trivet/candidate.conf").exists
         units = node.check_output("systemctl list-units --plain --no-legend 'trivet-app@*' 'trivet-hook-*'")
-        assert len(units.splitlines()) == 1, units
+        on_standby = node.check_output(f"cat {standby.FILE} || true").split()
+        assert len([line for line in units.splitlines() if line.split()[0] not in on_standby]) == 1, units
         workers = node.check_output("systemctl list-units --plain --no-legend 'trivet-worker@*'")
         assert len(workers.splitlines()) == 1, workers
 

@@ -6,6 +6,7 @@ from __future__ import annotations
 import io
 import json
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -20,7 +21,7 @@ import pytest
 
 from tests.builds.conftest import Site
 from tests.unit.build.applications import write_project
-from trivet.release.build import BuildError, Release
+from trivet.release.build import BuildError, Release, Store
 
 pytestmark = pytest.mark.usefixtures("builders")
 
@@ -333,3 +334,80 @@ def test_changed_template_reuses_the_last_build(tmp_path: Path, site: Site) -> N
     (project / view / "web/a.css").write_text("after")
     runs = [content(one, "app/.static_content_deploy") for one in (first, second, site.build(project))]
     assert runs[0] == runs[1] != runs[2]
+
+
+ECE_TOOLS = """<?php
+file_put_contents('vendor/acme/inner/patched.php', ' and patched', FILE_APPEND);
+rename('app/etc', 'init');
+passthru('php ./bin/magento setup:di:compile --ansi');
+touch('.static_content_deploy');
+"""
+COMPILER = """<?php
+echo "compiling\\n";
+mkdir('generated');
+file_put_contents('generated/all.php', implode(array_map('file_get_contents', glob('app/code/*/*/*.php'))));
+"""
+CLASS, STYLE = "app/code/Acme/Gift/Card.php", "app/code/Acme/Gift/view/frontend/web/a.css"
+
+
+def test_an_incremental_release_equals_a_full_build(tmp_path: Path, site: Site) -> None:
+    """The hook edits an installed file in place and moves sources, and the next build must not see that."""
+    package = {"name": "acme/inner", "version": "1.0.0"}
+    locked = {**package, "dist": {"type": "path", "url": "packages/inner"}, "transport-options": {"symlink": False}}
+    files = {
+        "composer.json": PATH_PACKAGE,
+        "composer.lock": json.dumps({"content-hash": "0" * 32, "packages": [locked], "packages-dev": []}),
+        "packages/inner/composer.json": json.dumps(package),
+        "packages/inner/patched.php": "installed",
+        "tools/ece-tools": ECE_TOOLS,
+        "bin/magento": COMPILER,
+        "app/etc/config.php": "<?php",
+        "app/code/Acme/Old/Gone.php": "old",
+        CLASS: "first",
+        STYLE: "first",
+    }
+    hook = "hooks:\n  build: |\n    set -e\n    composer install --no-dev\n    php tools/ece-tools build\n"
+    project = write_project(tmp_path / "project", more=hook, **files)
+    site.build(project)
+
+    def rebuild() -> str:
+        site.output.clear()
+        release = site.build(project)
+        full = Site(Store(tmp_path / release.name), replace(site.settings, cache=tmp_path / "full", rebuild=True))
+        assert full.build(project).sha256 == release.sha256 and "Reusing" not in " ".join(full.output)
+        assert content(release, "app/vendor/acme/inner/patched.php").count("patched") == 1
+        return "\n".join(site.output)
+
+    (project / CLASS).write_text("other")
+    shutil.rmtree(project / "app/code/Acme/Old")
+    assert "Reusing the Composer packages" in (log := rebuild()) and "compiling" in log
+    (project / STYLE).write_text("other")
+    assert "Reusing the compiled code" in (log := rebuild()) and "compiling" not in log
+    (project / "packages/inner/patched.php").write_text("a new version")
+    assert "Reusing" not in rebuild()
+
+
+def test_a_build_sees_nothing_of_the_one_before(tmp_path: Path, site: Site) -> None:
+    hook = """hooks:
+  build: |
+    set -e
+    listing=$(find . -mindepth 1 -printf '%p %y %m %u\\n' | sort; cat same linked/file)
+    touch -r same /tmp/time; printf edit 1<>same; touch -r /tmp/time same
+    rm -r linked; ln -s closed linked
+    chmod 500 closed; chmod +x mode; mkdir -p made/empty
+    echo "$listing" >listing
+"""
+    files = {"same": "same", "linked/file": "file", "closed/file": "", "mode": "", "other": "1"}
+    project = write_project(tmp_path / "project", more=hook, **files)
+    first = site.build(project)
+    (project / "other").write_text("2")
+    second = site.build(project)
+    assert content(second, "app/listing") == content(first, "app/listing") and content(second, "app/other") == "2"
+    assert content(second, "app/same") == "edit"
+
+
+def test_a_new_secret_is_found_in_an_unchanged_file(tmp_path: Path, site: Site) -> None:
+    project = write_project(tmp_path / "project", config="very-secret-key")
+    site.build(project)
+    with pytest.raises(BuildError, match="/app/config contains the value of a secret"):
+        site.build(project, replace(site.settings, secrets={"KEY": "very-secret-key"}))

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from tests.failures.commands import on
 from trivet.machines.lab import LabState
+from trivet.node.common import standby
 
 PAGE = "templates/home.phtml"
 SCHEMA = "src/Setup/Schema.php"
@@ -41,7 +42,8 @@ def leaves_nothing(lab: LabState) -> None:
     for node in lab.nodes:
         assert json.loads(on(node.name, "trivet-agent flags list"))["flags"] == []
         units = on(node.name, "systemctl list-units --plain --no-legend 'trivet-app@*' 'trivet-hook-*'")
-        assert len(units.splitlines()) == 1, units
+        on_standby = on(node.name, f"cat {standby.FILE} || true").split()
+        assert len([line for line in units.splitlines() if line.split()[0] not in on_standby]) == 1, units
         workers = on(node.name, "systemctl list-units --plain --no-legend 'trivet-worker@*'")
         assert len(workers.splitlines()) == 1, workers
         assert on(node.name, "ls /etc/nginx/trivet").split() == ["serving.conf"]

@@ -17,9 +17,23 @@ from tests.templates.conftest import Environment
 from tests.templates.edge import CLIENT, DOMAIN, Node, Page, Shop, ask, until
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.cache.keys import path_key
+from trivet.node.specs.application import INSTANCES
 from trivet.node.specs.cache import PORT, RELAY_PORT
 
 shop = Shop()
+CANDIDATE = """
+import http.server, os, socketserver
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_response_only(200)
+        self.send_header("Cache-Control", "public, s-maxage=600")
+        self.send_header("X-Trivet-Instance", "{name}")
+        self.end_headers()
+        self.wfile.write(b"new " + self.path.encode())
+os.umask(0)
+os.makedirs("/run/trivet-app", exist_ok=True)
+socketserver.UnixStreamServer("/run/trivet-app/{name}.candidate", Handler).serve_forever()
+"""
 PERSONAL_PATHS = (
     *("/customer/account", "/de/checkout/cart/", "/index.php/customer/account/", "/checkout"),
     *("/index.php/de/customer", "/shop/de/checkout/onepage/", "/Customer/account/", "/fr/checkout"),
@@ -260,3 +274,24 @@ def test_each_release_has_its_own_pages_and_rollback_reuses_them(nodes: list[Nod
     finally:
         for node in nodes:
             node.run("rm", "/etc/trivet/application/current")
+
+
+def test_pages_of_a_candidate_are_cached_ahead_and_served_only_after_the_switch(nodes: list[Node]) -> None:
+    node, name = nodes[0], "shop-0123456789ab-0123abcd"
+    shop.pages["/popular"] = lambda _: tagged("old", "a")
+    for _ in range(3):
+        kept([node], "/popular")
+    instance = Instance(name, name[:-9], "shop", "shop", "", "/", DOMAIN, "")
+    node.write(f"{INSTANCES.default}/{name}/instance.json", json.dumps(instance.to_dict()))
+    node.write("/candidate.py", CANDIDATE.format(name=name))
+    node.start("candidate", "python3 /candidate.py")
+    link = node.root / f"{INSTANCES.default}/current".lstrip("/")
+    try:
+        until(lambda: node.agent("cache", "warm", name)["pages"])
+        assert varnish(node, "/popular", {"X-Trivet-Candidate": name}).text == "old"
+        node.kill("candidate")
+        link.symlink_to(name)
+        until(lambda: varnish(node, "/popular").text == "new /popular")
+    finally:
+        link.unlink(missing_ok=True)
+    until(lambda: varnish(node, "/popular").text == "old")

@@ -47,7 +47,7 @@ def deploy(
     """Build a release and deploy it without downtime.
 
     The new release is started and warmed up alongside the active one. Requests are held only if the deploy hook changes
-    the database. A failure before the switch is rolled back.
+    the database. A failure before the switch is rolled back. An unchanged project is skipped.
 
     Example: trivet deploy production ~/shop --probe 20 --workload pages
     """
@@ -67,7 +67,8 @@ def deploy(
         leave_data=leave_data,
         listener=log_listener(output, "log"),
     ) as prepared:
-        command.confirm(prepared.plan, _format_plan(prepared.plan))
+        if plan or not prepared.plan.unchanged:
+            command.confirm(prepared.plan, _format_plan(prepared.plan))
         command.run(prepared.apply, show_times)
 
 
@@ -136,7 +137,17 @@ def list_releases(env: DefaultEnv, json: Json = False) -> None:
     output.print(table)
 
 
+def _describe_unchanged(plan: DeployPlan) -> str:
+    return (
+        f"nothing to deploy: {plan.instance} is active, with the same code, variables and settings\n"
+        f"to run the hooks again: trivet redeploy {plan.label}"
+    )
+
+
 def _format_plan(plan: DeployPlan) -> Parts:
+    if plan.unchanged:
+        yield _describe_unchanged(plan)
+        return
     yield f"{plan.environment}: {plan.purpose} on {', '.join(plan.nodes)}, hooks on {plan.hook_node}:"
     for step in plan.steps:
         yield f"  {label(step):<17} {DEPLOY_STEPS[step]}"
@@ -148,6 +159,9 @@ def _format_plan(plan: DeployPlan) -> Parts:
 def show_times(output: Output, report: DeployReport) -> None:
     if output.json:
         output.data({"event": "done", **report.to_dict()})
+        return
+    if report.plan.unchanged:
+        output.print(_describe_unchanged(report.plan))
         return
     output.print(steps_table(report.steps, f"{report.plan.purpose} ({report.seconds:.0f} s)"))
     held = "no requests were held" if report.held_seconds is None else f"held requests for {report.held_seconds:.1f} s"

@@ -9,6 +9,7 @@ import signal
 import subprocess
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
+from pathlib import Path
 from typing import IO
 
 from trivet.errors import GridError
@@ -69,6 +70,11 @@ def run_unchecked(
 
 def succeeds(command: Sequence[str], *, timeout: float = 120.0, own_session: bool = False) -> bool:
     return run_unchecked(command, timeout=timeout, own_session=own_session).returncode == 0
+
+
+def remove_directory(path: Path) -> None:
+    """Remove a directory if it exists. Unlike ``shutil.rmtree``, this works at any depth."""
+    run(["rm", "--recursive", "--force", "--one-file-system", "--", str(path)], timeout=900.0)
 
 
 @contextmanager

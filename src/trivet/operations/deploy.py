@@ -48,16 +48,20 @@ def build_and_plan(
     *,
     leave_data: bool = False,
     full: bool = False,
+    skip_unchanged: bool = False,
 ) -> Iterator[PlannedDeploy]:
     """Check the project, build its release and plan the deploy, without changing the environment.
 
     Args:
         leave_data: Allow the release to stop using data that the active release uses.
         full: Hold requests during the deploy hook, and skip none of its steps.
+        skip_unchanged: Plan no steps if the deploy would only repeat the last one.
     """
     with source.opened(environment, log) as project:
         settings = build_settings(environment)
-        built = build_and_plan_checked(environment, deploys, project, settings, log, leave_data=leave_data)
+        built = build_and_plan_checked(
+            environment, deploys, project, settings, log, leave_data=leave_data, skip_unchanged=skip_unchanged
+        )
         yield replace(built, plan=replace(built.plan, hold="always")) if full else built
 
 
@@ -69,6 +73,7 @@ def build_and_plan_checked(
     log: Log,
     *,
     leave_data: bool = False,
+    skip_unchanged: bool = False,
 ) -> PlannedDeploy:
     """Build the release of a checked project and plan the deploy, without changing the environment."""
     variables = variables_of(environment)
@@ -79,7 +84,8 @@ def build_and_plan_checked(
         check_database(item, environment.terms, environment.name)
     composed = deploys.composed(project, release, variables, other_releases)
     project.keep(release, other_releases)
-    return PlannedDeploy(deploys.plan(project, release, composed, leave_data=leave_data), composed, release)
+    plan = deploys.plan(project, release, composed, leave_data=leave_data, skip_unchanged=skip_unchanged)
+    return PlannedDeploy(plan, composed, release)
 
 
 class PreparedDeploy:
@@ -123,7 +129,10 @@ def prepare(
             origin = built_source(environment, release or deploys.serving(), log)
         else:
             origin = Source.named(source, application)
-        with build_and_plan(environment, deploys, origin, log, leave_data=leave_data, full=full) as built:
+        skips = source is not None and not full
+        with build_and_plan(
+            environment, deploys, origin, log, leave_data=leave_data, full=full, skip_unchanged=skips
+        ) as built:
             yield PreparedDeploy(environment, deploys, built)
 
 

@@ -62,6 +62,26 @@ def test_static_content_depends_on_all_but_known_irrelevant_files(tmp_path, name
     assert (static.files_checksum(write(tmp_path, {name: "x"})) != before) == counts
 
 
+@pytest.mark.parametrize(
+    ("name", "text", "counts"),
+    [
+        ("Model/Price.php", "function total() {}", False),
+        ("Model/New.php", "function total() {}", False),
+        ("Plugin/Cart.php", "function afterSave() { return 2; }", False),
+        ("Plugin/Cart.php", "function afterSave() {} function aroundMinify() {}", True),
+        ("Model/Loaded.php", "function total() {}", True),
+        ("registration.php", "other", True),
+        ("view/frontend/web/Published.php", "", True),
+    ],
+)
+def test_static_content_depends_only_on_the_classes_that_it_loads(tmp_path, name, text, counts):
+    module = "app/code/A/B"
+    files = {"Model/Price.php": "", "Model/Loaded.php": "", "Plugin/Cart.php": "function afterSave() {}"}
+    loaded = {f"{module}/Model/Loaded.php"}
+    before = static.files_checksum(write(tmp_path, {f"{module}/{path}": files[path] for path in files}), loaded)
+    assert (static.files_checksum(write(tmp_path, {f"{module}/{name}": text}), loaded) != before) == counts
+
+
 def change(words, only_adds=True, seconds=0.1):
     return Rehearsed(Statement("t", ""), Effect(words, only_adds), seconds)
 

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import io
+import os
 import subprocess
 import tarfile
 from collections.abc import Callable
@@ -14,80 +15,77 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from trivet.errors import BuildError
-from trivet.release.build.archive import ArchiveRules, ArchiveSummary, _stays_inside, pack, sha256_of
+from trivet.release.build.archive import ArchiveRules, _stays_inside, list_members, read_file, sha256_of
+from trivet.release.build.pack import pack
 from trivet.release.build.secrets import Secrets
 
 MIB = 2**20
-Entry = tuple[tarfile.TarInfo, bytes]
-Pack = Callable[..., tuple[ArchiveSummary, list[tarfile.TarInfo]]]
+Entry = tuple[str, Callable[[Path], object]]
+Pack = Callable[..., list[tarfile.TarInfo]]
 
 
-def rules(
-    secrets: dict[str, str] | None = None, mounts: list[str] | None = None, keep: tuple[str, ...] = ()
-) -> ArchiveRules:
-    return ArchiveRules(Secrets(secrets or {}), mounts or [], 64 * MIB, 40 * MIB, keep)
+def rules(secrets: dict[str, str] | None = None, mounts: list[str] | None = None) -> ArchiveRules:
+    return ArchiveRules(Secrets(secrets or {}), mounts or [], 64 * MIB, 40 * MIB)
 
 
-def entry(name: str, kind: bytes = tarfile.REGTYPE, mode: int = 0o644, target: str = "", content: bytes = b"") -> Entry:
-    member = tarfile.TarInfo(name)
-    member.type, member.mode, member.linkname, member.size = kind, mode, target, len(content)
-    member.mtime, member.uid = 12345, 1000
-    return member, content
+def pack_folder(folder: Path, archive: Path, earlier: tuple[Path, ...] = (), **limits: object) -> list:
+    members = list_members(folder, rules(**limits), {})
+    pack(members, lambda member: read_file(f"{folder}{member.name.removeprefix('app')}"), archive, earlier)
+    return members
 
 
-def tar_stream(*entries: Entry) -> io.BytesIO:
-    stream = io.BytesIO()
-    with tarfile.open(fileobj=stream, mode="w") as archive:
-        for member, content in entries:
-            archive.addfile(member, io.BytesIO(content))
-    stream.seek(0)
-    return stream
+def entry(name: str, mode: int = 0o644, content: bytes = b"") -> Entry:
+    return name, lambda path: (path.write_bytes(content), path.chmod(mode))
 
 
 def link(name: str, target: str) -> Entry:
-    return entry(name, tarfile.SYMTYPE, target=target)
-
-
-FOLDER = entry("app", tarfile.DIRTYPE, 0o700)
+    return name, lambda path: path.symlink_to(target)
 
 
 @pytest.fixture
-def packed(tmp_path: Path) -> Pack:
-    def do(*entries: Entry, **more: object) -> tuple[ArchiveSummary, list[tarfile.TarInfo]]:
-        archive = tmp_path / "archive.tar.zst"
-        result = pack(tar_stream(FOLDER, *entries), archive, rules(**more))
-        plain = subprocess.run(["zstd", "-dcq", str(archive)], check=True, capture_output=True).stdout
+def packed(tmp_path_factory: pytest.TempPathFactory) -> Pack:
+    def do(*entries: Entry, **limits: object) -> list[tarfile.TarInfo]:
+        folder = tmp_path_factory.mktemp("packed")
+        for name, create in entries:
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            create(folder / name)
+        pack_folder(folder / "app", folder / "archive", **limits)
+        plain = subprocess.run(["zstd", "-dcq", folder / "archive"], check=True, capture_output=True).stdout
         with tarfile.open(fileobj=io.BytesIO(plain)) as written:
-            return result, written.getmembers()
+            return written.getmembers()
 
     return do
 
 
 def test_normalizes_owner_and_mode(packed: Pack) -> None:
-    long = "app/" + "d/" * 80 + "ünï.php"
-    result, members = packed(
+    long = "app/" + "d" * 160 + "ünï.php"
+    members = packed(
         entry("app/a", mode=0o600, content=b"abc"), entry("app/run", mode=0o700), entry(long), link("app/l", "a")
     )
     assert [(m.name, m.mode) for m in members] == [
-        ("app", 0o755), ("app/a", 0o644), ("app/run", 0o755), (long, 0o644), ("app/l", 0o777)
+        ("app", 0o755), ("app/a", 0o644), (long, 0o644), ("app/l", 0o777), ("app/run", 0o755)
     ]  # fmt: skip
     assert {(m.uid, m.gid, m.uname, m.gname) for m in members} == {(0, 0, "root", "root")}
-    assert (result.files, result.size_bytes) == (4, 3)
+
+
+def test_omits_git_and_platform_directories(packed: Pack) -> None:
+    names = ("app/.git/a", "app/.magento/a", "app/.platform/a", "app/deep/.git", "app/deep/.magento")
+    assert [member.name for member in packed(*map(entry, names))] == ["app", "app/deep", "app/deep/.magento"]
 
 
 def test_derives_mtime_from_content(packed: Pack) -> None:
-    _, first = packed(entry("app/a", content=b"one"), entry("app/b", content=b"two"))
-    _, again = packed(entry("app/a", content=b"one"), entry("app/b", content=b"owt"))
+    first = packed(entry("app/a", content=b"one"), entry("app/b", content=b"two"))
+    again = packed(entry("app/a", content=b"one"), entry("app/b", content=b"owt"))
     assert first[1].mtime == again[1].mtime and first[2].mtime != again[2].mtime
     assert first[1].mtime != first[2].mtime
 
 
 def test_identical_files_give_an_identical_archive(tmp_path: Path) -> None:
-    sums = set()
-    for name in ("one", "two"):
-        pack(tar_stream(FOLDER, entry("app/a", content=b"x" * 3 * MIB)), tmp_path / name, rules())
-        sums.add(sha256_of(tmp_path / name))
-    assert len(sums) == 1
+    for name, mode in (("one", 0o600), ("two", 0o664)):
+        (tmp_path / name).mkdir()
+        entry("a", mode, b"x" * 3 * MIB)[1](tmp_path / name / "a")
+        pack_folder(tmp_path / name, tmp_path / f"{name}.tar.zst")
+    assert sha256_of(tmp_path / "one.tar.zst") == sha256_of(tmp_path / "two.tar.zst")
 
 
 @pytest.mark.parametrize(
@@ -95,13 +93,8 @@ def test_identical_files_give_an_identical_archive(tmp_path: Path) -> None:
     [
         (entry("app/su", mode=0o4755), "/app/su has the setuid or setgid bit (mode 4755)"),
         (entry("app/sg", mode=0o2755), "mode 2755"),
-        (entry("app/d", tarfile.DIRTYPE, 0o2755), "/app/d has the setuid or setgid bit"),
-        (entry("app/pipe", tarfile.FIFOTYPE), "/app/pipe is not allowed in a release: it is not a file"),
-        (entry("app/disk", tarfile.BLKTYPE), "/app/disk is not allowed"),
-        (entry("app/hard", tarfile.LNKTYPE, target="app/a"), "/app/hard is not allowed"),
-        (entry("/app/a"), "'/app/a', which is outside the application"),
-        (entry("etc/passwd"), "'etc/passwd', which is outside"),
-        (entry("app/../etc/passwd"), "is outside"),
+        (("app/d", lambda path: (path.mkdir(), path.chmod(0o2755))), "/app/d has the setuid or setgid bit"),
+        (("app/pipe", os.mkfifo), "/app/pipe is not allowed in a release: it is not a file"),
         (link("app/a", "/etc/passwd"), "/app/a is a link to /etc/passwd, which is not part of the release"),
         (link("app/a", "/application/x"), "not part of the release"),
         (link("app/d/a", "../../etc"), "/app/d/a is a link to ../../etc, which is outside the application"),
@@ -127,8 +120,8 @@ def test_rejects_a_link_that_escapes_through_another_link(packed: Pack) -> None:
 
 
 def test_a_link_into_app_becomes_relative(packed: Pack) -> None:
-    _, members = packed(link("app/pub/a", "/app/src/b"), link("app/c", "/app"), link("app/loop", "loop"))
-    assert [m.linkname for m in members[1:]] == ["../src/b", ".", "loop"]
+    members = packed(link("app/pub/a", "/app/src/b"), link("app/c", "/app"), link("app/loop", "loop"))
+    assert [m.linkname for m in members if m.issym()] == [".", "loop", "../src/b"]
 
 
 @pytest.mark.parametrize("mount", ["pub/media", "pub"])
@@ -146,14 +139,10 @@ def test_rejects_a_file_that_contains_a_secret(packed: Pack, before: int) -> Non
     assert "s3cret" not in error.value.message
 
 
-def test_returns_the_content_of_requested_files(packed: Pack) -> None:
-    result, _ = packed(entry("app/composer.lock", content=b"{}"), entry("app/a"), keep=("composer.lock",))
-    assert result.kept == {"composer.lock": b"{}"}
-
-
-def test_reports_an_invalid_archive(tmp_path: Path) -> None:
-    with pytest.raises(BuildError, match="cannot read the builder's archive"):
-        pack(io.BytesIO(b"not a tar file" * 100), tmp_path / "archive", rules())
+def test_rejects_a_file_that_changes_while_it_is_packed(tmp_path: Path) -> None:
+    (tmp_path / "a").write_text("listed")
+    with pytest.raises(BuildError, match="/app/a changed while it was being packed"):
+        pack(list_members(tmp_path, rules(), {}), lambda _: [b"edited"], tmp_path / "archive")
 
 
 NAMES = st.lists(st.sampled_from(["a", "b", "c"]), min_size=1, max_size=3)
@@ -189,5 +178,6 @@ def test_link_resolution_agrees_with_the_kernel(
 @pytest.mark.parametrize("size", [0, 8 * MIB])
 def test_reports_why_the_archive_cannot_be_written(tmp_path: Path, size: int) -> None:
     """Includes zstd exiting before it has read all input."""
-    with pytest.raises(BuildError, match=r"No such file or directory"):
-        pack(tar_stream(FOLDER, entry("app/x", content=bytes(size))), tmp_path / "gone" / "archive", rules())
+    (tmp_path / "x").write_bytes(os.urandom(size))
+    with pytest.raises(BuildError, match=r"No space left on device"):
+        pack_folder(tmp_path, Path("/dev/full"))

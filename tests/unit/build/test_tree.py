@@ -280,3 +280,38 @@ def test_a_merge_conflict_is_refused(repository: Path) -> None:
     subprocess.run(["git", *AUTHOR, "merge", "one"], cwd=repository, capture_output=True, check=False)
     with pytest.raises(InputError, match=r"index\.php has an unresolved merge conflict"):
         tree_of_directory(repository).id_of("/")
+
+
+def test_a_kept_checkout_equals_a_new_one_and_rewrites_only_changes(repository: Path, tmp_path: Path) -> None:
+    def check_out(source: Path) -> int:
+        with tree_of_commit(source, "HEAD", tmp_path / "kept") as kept, tree_of_commit(source, "HEAD") as new:
+            subprocess.run(["diff", "--recursive", "--no-dereference", kept.directory, new.directory], check=True)
+            assert kept.contents("/").blobs == tree_of_directory(source).contents("/").blobs
+            assert kept.id_of("/") == git(source, "rev-parse", "HEAD^{tree}")
+            return (kept.directory / "index.php").stat().st_ctime_ns
+
+    def commit(source: Path) -> None:
+        git(source, "add", "--all")
+        git(source, "commit", "--quiet", "--message", "next")
+
+    written = check_out(repository)
+    (tmp_path / "kept/tree/.gitignore").write_text("edited by hand")
+    git(repository, "rm", "-r", "sub", "tool")
+    (repository / "sub").write_text("a file now")
+    commit(repository)
+    assert check_out(repository) == written
+    (repository / ".gitattributes").write_text("*.php eol=crlf\n")
+    commit(repository)
+    assert check_out(repository) != written
+    git(tmp_path, "init", "--quiet", other := "other")
+    (tmp_path / other / "index.php").write_text("of another repository")
+    commit(tmp_path / other)
+    check_out(tmp_path / other)
+
+
+def test_a_checkout_in_use_is_left_alone(repository: Path, tmp_path: Path) -> None:
+    with tree_of_commit(repository, "HEAD", tmp_path / "kept") as first:
+        git(repository, "rm", "tool")
+        git(repository, "commit", "--quiet", "--message", "two")
+        with tree_of_commit(repository, "HEAD", tmp_path / "kept") as second:
+            assert [(tree.directory / "tool").exists() for tree in (first, second)] == [True, False]

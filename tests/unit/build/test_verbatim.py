@@ -10,9 +10,8 @@ from dataclasses import replace
 import pytest
 
 from tests.unit.build.applications import read, write_project
-from tests.unit.build.test_archive import rules
-from trivet.release.build import BuildError, tree_of_directory, verbatim
-from trivet.release.build.archive import pack
+from tests.unit.build.test_archive import pack_folder, rules
+from trivet.release.build import BuildError, pack, steps, tree_of_directory, verbatim
 from trivet.release.build.splice import CannotSplice, splice
 from trivet.release.build.tree_id import blob_id
 
@@ -26,20 +25,15 @@ def put(folder, name, content=b"x"):
     (folder / name).write_bytes(content)
 
 
-def packed(folder, archive):
-    words = ["tar", "--create", "--file=-", f"--directory={folder.parent}", "--sort=name", "--format=gnu", "app"]
-    with subprocess.Popen(words, stdout=subprocess.PIPE) as tar:
-        return pack(tar.stdout, archive, rules())
-
-
 @pytest.fixture
-def built(tmp_path):
+def built(tmp_path, monkeypatch):
+    monkeypatch.setattr(pack, "AVERAGE_MEMBERS", 3)
     folder = tmp_path / "app"
     for name in (PAGE, "a/b", "a.b", "a-b", "long/" + "n" * 200, "n" * 96):
         put(folder, name)
     put(folder, "large", bytes(2 * 2**20 + 1))
     (folder / ("link" * 40)).symlink_to("long/" + "n" * 200)
-    packed(folder, tmp_path / "base")
+    pack_folder(folder, tmp_path / "base")
     return folder
 
 
@@ -50,9 +44,12 @@ def test_spliced_archive_equals_a_full_build(built, tmp_path, content):
     for name in changed:
         put(built, name, content)
     (built / PAGE).chmod(0o700)
-    got, whole = splice(tmp_path / "base", tmp_path / "got", built, changed, rules(), ()), packed(built, tmp_path / "w")
+    got, whole = (
+        splice(tmp_path / "base", tmp_path / "got", built, changed, rules(), ()),
+        pack_folder(built, tmp_path / "w"),
+    )
     assert (tmp_path / "got").read_bytes() == (tmp_path / "w").read_bytes()
-    assert (got.files, got.size_bytes) == (whole.files, whole.size_bytes)
+    assert got == whole
 
 
 @pytest.mark.parametrize(
@@ -134,3 +131,36 @@ DESCRIBE = "php ./vendor/bin/ece-tools schema:generate || true"
 def test_composer_scripts_require_a_full_build_except_the_cloud_template(shop, scripts, runs):
     put(shop, "composer.json", json.dumps({"scripts": scripts}).encode())
     assert (sources(shop) is None) == runs
+
+
+@pytest.mark.parametrize(
+    ("name", "content", "installs"),
+    [
+        ("app/code/Acme/Gift/Model/Card.php", b"x", False),
+        (f"{THEME}/theme.xml", b"x", False),
+        ("composer.lock", b'{"packages": []}', True),
+        ("patches/a.patch", b"x", True),
+        ("app/etc/di.xml", b"x", True),
+    ],
+)
+def test_packages_depend_on_everything_but_the_projects_code(shop, name, content, installs):
+    before = packages_key(shop)
+    put(shop, name, content)
+    assert before and (packages_key(shop) != before) == installs
+
+
+@pytest.mark.parametrize(
+    ("name", "content"),
+    [
+        ("composer.json", {"extra": {"patches": {"a/b": ["app/code/Acme/a.patch"]}}}),
+        ("composer.lock", {"packages": [{"dist": {"type": "path", "url": "./app/code/Acme/Gift"}}]}),
+    ],
+)
+def test_packages_are_not_cached_if_composer_reads_the_projects_code(shop, name, content):
+    put(shop, name, json.dumps(content).encode())
+    assert packages_key(shop) is None
+
+
+def packages_key(shop):
+    application = replace(read(shop), hooks={"build": HOOK})
+    return steps.packages_key(application, shop, tree_of_directory(shop).contents("/").blobs, "")

@@ -169,3 +169,16 @@ def test_only_magento_gets_its_variables_in_env(together: DeployConfiguration, t
     for application in project.applications:
         files = compose(environment(), project, application, release(application.name), tmp_path, {}).instance.files
         assert ("variables_order = EGPCS" in files["php/99-application.ini"]) is (application.name == "shop")
+
+
+def test_fingerprint_changes_only_with_the_inputs(together: DeployConfiguration, tmp_path: Path) -> None:
+    project = check(tmp_path, environment="test", domains=[DOMAIN])
+    shop, api = sorted(project.applications, key=lambda item: item.name, reverse=True)
+
+    def composed(variables: dict[str, str], other: Release) -> DeployConfiguration:
+        return compose(environment(), project, shop, release("shop"), tmp_path, variables, beside=[(api, other)])
+
+    again = composed({}, release("api"))
+    assert again.fingerprint == together.fingerprint and again.instance.name != together.instance.name
+    assert composed({"env:A": "1"}, release("api")).fingerprint != together.fingerprint
+    assert composed({}, replace(release("api"), name="api-ba9876543210")).fingerprint != together.fingerprint

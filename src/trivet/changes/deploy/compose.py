@@ -7,7 +7,7 @@ import hashlib
 import json
 import time
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
@@ -52,6 +52,8 @@ class DeployConfiguration:
     """The releases of the project's other applications."""
     cores: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     """The Solr cores with their files, by service id and core name."""
+    fingerprint: str = ""
+    """A hash of all this except the instances' names, which are new at every deploy."""
 
     @property
     def data(self) -> DataLocations:
@@ -98,7 +100,13 @@ def compose(
         for service, service_cores in project.cores.items()
         if service in related
     }
-    return DeployConfiguration(instance, tuple(accounts), tuple(other_release for _, other_release in beside), cores)
+    text = json.dumps([instance.to_dict(), [asdict(account) for account in accounts], cores], sort_keys=True)
+    for app in instance.together:
+        text = text.replace(app.name, app.release)
+    other_releases = tuple(other_release for _, other_release in beside)
+    return DeployConfiguration(
+        instance, tuple(accounts), other_releases, cores, hashlib.sha256(text.encode()).hexdigest()
+    )
 
 
 @dataclass(frozen=True, slots=True)

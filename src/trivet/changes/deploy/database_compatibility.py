@@ -3,11 +3,15 @@
 
 from __future__ import annotations
 
+import fnmatch
+import re
+import stat
 import subprocess
 import tempfile
 from contextlib import suppress
 from pathlib import Path
 
+from trivet.node.services.application import segments
 from trivet.node.specs.database import SERIES
 from trivet.node.specs.service_spec import SettingValues
 from trivet.release.build import Release
@@ -30,7 +34,7 @@ def check_database(release: Release, terms: SettingValues, where: str) -> None:
             "--extract",
             "--zstd",
             "--file",
-            str(release.archive),
+            str(_relevant_segments(release.archive, Path(directory) / "selected.tar.zst")),
             "--directory",
             directory,
             "--no-same-owner",
@@ -43,3 +47,17 @@ def check_database(release: Release, terms: SettingValues, where: str) -> None:
         check_database_support(Path(directory) / ROOT, terms, where)
     with suppress(OSError):
         marker.touch()
+
+
+def _relevant_segments(archive: Path, selected: Path) -> Path:
+    """Copy the segments with a symlink or one of ``FILES`` to ``selected``. Return the archive to extract."""
+    if not (table := segments.read_table(archive)):
+        return archive
+    pattern = re.compile("|".join(fnmatch.translate(f"{ROOT}/{name}") for name in FILES))
+    with archive.open("rb") as source, selected.open("wb") as target:
+        for segment in table:
+            if any(
+                stat.S_ISLNK(item.mode) or pattern.match(item.name) for item in segments.read_members(source, segment)
+            ):
+                segments.copy_segments(source, [segment], target)
+    return selected

@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
 from trivet.changes.deploy.compose import DeployConfiguration, compose
@@ -18,6 +19,7 @@ from trivet.changes.deploy.source import CheckedProject
 from trivet.changes.rollout.rotations import raise_if_refused
 from trivet.changes.run.base import Operation
 from trivet.changes.run.copies import NodeJournals
+from trivet.changes.run.directories import journal_file
 from trivet.changes.run.events import lease_logger
 from trivet.changes.run.journal import Journal, unfinished_changes
 from trivet.changes.run.lease import Lease, lease_holder
@@ -80,19 +82,30 @@ class Deploys(Operation):
         )
 
     def plan(
-        self, opened: CheckedProject, release: Release, composed: DeployConfiguration, *, leave_data: bool = False
+        self,
+        opened: CheckedProject,
+        release: Release,
+        composed: DeployConfiguration,
+        *,
+        leave_data: bool = False,
+        skip_unchanged: bool = False,
     ) -> DeployPlan:
         """Return the plan of a deploy, including any failed preconditions. Changes nothing.
 
         Args:
             leave_data: allow a release that no longer uses some of the active release's data.
+            skip_unchanged: plan no steps if the deploy would only repeat the last one.
         """
         with self._connected() as nodes:
-            return Planner(nodes).forward(opened, release, composed, leave_data=leave_data)
+            return Planner(nodes).forward(
+                opened, release, composed, leave_data=leave_data, skip_unchanged=skip_unchanged
+            )
 
     def apply(self, plan: DeployPlan, composed: DeployConfiguration, release: Release) -> DeployReport:
         """Run a deploy. If it fails or is stopped before the *record* step, it is undone."""
         raise_if_refused(plan)
+        if plan.unchanged:
+            return DeployReport(plan, self._local_journal(plan.repeats))
         with self._leased(plan.purpose, take_over=False) as (nodes, runner, lease):
             # Another change may have run between planning and acquiring the lease.
             node_releases = Planner(nodes).listed()
@@ -138,6 +151,13 @@ class Deploys(Operation):
                 Lease(nodes, self._owner, purpose, take_over=take_over, at_once=True, log=log) as lease,
             ):
                 yield nodes, DeployRunner(self._environment, nodes, self._owner, self._listener, self._stop), lease
+
+    def _local_journal(self, name: str) -> Path:
+        """Return the path of a journal's local copy, which is fetched if another machine wrote the journal."""
+        if not (path := journal_file(self._environment.label, name)).exists():
+            with self._connected() as nodes:
+                Journal.reopen(self._environment.label, name, NodeJournals(nodes))
+        return path
 
     def _interrupted_journal(self, nodes: Nodes) -> Journal:
         journal = self._open_journal(nodes)

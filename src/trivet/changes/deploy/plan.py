@@ -10,7 +10,7 @@ from typing import Any
 
 from trivet.changes.rollout.plan import Refusal, describe_unfinished
 from trivet.node.agent.journal import OPEN_STATES
-from trivet.node.specs.application import STEPS
+from trivet.node.specs.application import STANDBY_MINUTES, STEPS
 
 DEPLOY = "deploy"
 ROLLBACK = "rollback"
@@ -40,7 +40,7 @@ class DeployStep(StrEnum):
 
 
 WHAT_HAPPENS: Mapping[DeployStep, str] = {
-    DeployStep.SHIP: "upload the archive to the shared volume and unpack it on every node at low priority",
+    DeployStep.SHIP: "upload the changed files to the shared volume and unpack them on every node",
     DeployStep.RUNTIME: "install the release's PHP version and extensions where they are missing",
     DeployStep.PREPARE: "create databases and directories, start the new instance next to the old one, and test it",
     DeployStep.ASK: "check whether requests must be held during the deploy hook",
@@ -56,7 +56,7 @@ WHAT_HAPPENS: Mapping[DeployStep, str] = {
     DeployStep.RELEASE: "send the held requests to the new release",
     DeployStep.POST_DEPLOY: "run the post-deploy hook on one node",
     DeployStep.WORK: "start the new instance's workers on every node and resume crons",
-    DeployStep.RETIRE: "stop the old instance after its last request, and keep only the last five releases",
+    DeployStep.RETIRE: f"stop the old instance after {STANDBY_MINUTES} minutes, and keep only the last five releases",
     DeployStep.VERDICT: "wait until the environment is healthy",
 }
 DEPLOY_STEPS = tuple(DeployStep)
@@ -79,6 +79,8 @@ class DeployPlan:
         hold: whether to hold requests: ``auto``, ``always``, ``never``, or a command that decides.
         hook_node: the node that runs the hooks.
         beside: the ``hold`` setting for each instance of the project's other applications.
+        fingerprint: a hash of the releases, variables and settings.
+        repeats: the journal of the last deploy, if this one would only repeat it and therefore has no steps.
     """
 
     kind: str
@@ -95,10 +97,19 @@ class DeployPlan:
     refusals: tuple[Refusal, ...] = ()
     warnings: tuple[str, ...] = ()
     beside: Mapping[str, str] = field(default_factory=dict)
+    fingerprint: str = ""
+    repeats: str = ""
+
+    @property
+    def unchanged(self) -> bool:
+        """Whether there is nothing to deploy."""
+        return bool(self.repeats)
 
     @property
     def steps(self) -> tuple[DeployStep, ...]:
         """The steps, in order."""
+        if self.unchanged:
+            return ()
         return DEPLOY_STEPS if self.kind == DEPLOY else ROLLBACK_STEPS
 
     @property
@@ -125,6 +136,7 @@ class DeployPlan:
                 "nodes": list(self.nodes),
                 "label": self.label,
                 "beside": dict(self.beside),
+                "fingerprint": self.fingerprint,
             },
             "nodes": [{"name": name, "reason": "serves the application"} for name in self.nodes],
             "steps": [{"step": step.value, "what": WHAT_HAPPENS[step]} for step in self.steps],
@@ -149,6 +161,7 @@ class DeployPlan:
             hold=change["hold"],
             commit=change["commit"],
             beside=change.get("beside", {}),
+            fingerprint=change.get("fingerprint", ""),
         )
 
 

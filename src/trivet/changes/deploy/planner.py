@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from trivet.changes.deploy.compose import DeployConfiguration
@@ -18,9 +19,10 @@ from trivet.changes.deploy.plan import (
     unfinished_change_refusals,
 )
 from trivet.changes.deploy.source import CheckedProject
+from trivet.changes.rollout.change import is_rolling
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.run.copies import NodeJournals
-from trivet.changes.run.journal import list_changes
+from trivet.changes.run.journal import list_changes, newest_first
 from trivet.changes.run.remote import query_reachable
 from trivet.errors import ChangeHalted, InputError
 from trivet.machines.remote import Nodes
@@ -30,9 +32,36 @@ from trivet.release.build import Release
 from trivet.release.build.recipe import BY_KEY
 from trivet.release.project.application import Application
 
+HARMLESS_RUNS = ("converge", "backup", "clean")
+"""Kinds of runs that, like rollouts, leave the application's data alone."""
+
 
 def active_instance(node_releases: Mapping[str, Mapping[str, Any]]) -> str | None:
     return next((item["recorded"] for item in node_releases.values() if item.get("recorded")), None)
+
+
+def repeated_deploy(
+    plan: DeployPlan, node_releases: Mapping[str, Mapping[str, Any]], runs: Iterable[Mapping[str, Any]]
+) -> str:
+    """Return the journal of the deploy that the plan would only repeat; empty if there is none.
+
+    That deploy had the same inputs and fully succeeded, every node still runs its instance, and no later run can have
+    changed the data that its hooks worked on.
+
+    Args:
+        runs: summaries of all journals, newest first.
+    """
+    last = next((run for run in runs if not _is_harmless(run)), None)
+    if last is None or last["state"] != "done" or not (last["result"] or {}).get("complete"):
+        return ""
+    inputs = [last["change"].get(key) for key in ("kind", "instance", "fingerprint")]
+    listings = (node_releases.get(name, {}) for name in plan.nodes)
+    is_served = all(item.get("current") == plan.before and item["instances"].get(plan.before) for item in listings)
+    return last["id"] if is_served and inputs == [DEPLOY, plan.before, plan.fingerprint] else ""
+
+
+def _is_harmless(run: Mapping[str, Any]) -> bool:
+    return run["change"].get("kind") in HARMLESS_RUNS or (is_rolling(run["change"]) and run["state"] == "done")
 
 
 class Planner:
@@ -57,11 +86,17 @@ class Planner:
         return refusals
 
     def forward(
-        self, opened: CheckedProject, release: Release, composed: DeployConfiguration, *, leave_data: bool
+        self,
+        opened: CheckedProject,
+        release: Release,
+        composed: DeployConfiguration,
+        *,
+        leave_data: bool,
+        skip_unchanged: bool = False,
     ) -> DeployPlan:
-        """Return the plan of a deploy."""
+        """Return the plan of a deploy. See :meth:`Deploys.plan`."""
         node_releases = self.listed()
-        return DeployPlan(
+        plan = DeployPlan(
             kind=DEPLOY,
             environment=self._environment.name,
             label=self._environment.label,
@@ -78,6 +113,12 @@ class Planner:
                 instance.name: opened.project.own(instance.application).hold if "deploy" in instance.hooks else "never"
                 for instance in composed.instance.beside
             },
+            fingerprint=composed.fingerprint,
+        )
+        if skip_unchanged and plan.before and (journal := repeated_deploy(plan, node_releases, self._runs())):
+            return replace(plan, instance=plan.before, beside={}, repeats=journal)
+        return replace(
+            plan,
             refusals=(
                 *self.refusals(),
                 *outdated_agent_refusals(self._environment.label, node_releases),
@@ -93,6 +134,9 @@ class Planner:
                 *missing_keys(self._environment.nodes, (opened.application, *opened.beside)),
             ),
         )
+
+    def _runs(self) -> list[dict[str, Any]]:
+        return newest_first(NodeJournals(self._nodes).summaries())
 
     def _orphaned_data_refusals(
         self, node_releases: Mapping[str, Mapping[str, Any]], composed: DeployConfiguration

@@ -11,7 +11,7 @@ from typing import Any
 
 from trivet.changes.deploy.compose import DeployConfiguration
 from trivet.changes.deploy.hold_decision import Decision, describe_expected_hold
-from trivet.changes.deploy.plan import POINT_OF_NO_RETURN, ROLLBACK, DeployPlan, DeployStep
+from trivet.changes.deploy.plan import DEPLOY, POINT_OF_NO_RETURN, ROLLBACK, DeployPlan, DeployStep
 from trivet.changes.deploy.steps import DeploySteps, in_flight_error
 from trivet.changes.run.events import Noted
 from trivet.changes.run.steps import StepContext
@@ -51,6 +51,7 @@ class DeployReport:
             "steps": self.steps,
             "lost": self.lost,
             "journal": str(self.journal),
+            "changed": not self.plan.unchanged,
         }
 
 
@@ -132,12 +133,12 @@ class DeployRun:
             DeployStep.TAKE: lambda: self._steps.distribute_files(
                 instance, self._plan.hook_node, is_return=self._plan.kind == ROLLBACK
             ),
-            DeployStep.WARM: lambda: self._steps.warm(instance),
+            DeployStep.WARM: self._warm,
             DeployStep.RECORD: lambda: self._steps.record(instance),
-            DeployStep.SWITCH: lambda: self._steps.switch(instance, at_once=bool(self.held)),
+            DeployStep.SWITCH: self._switch,
             DeployStep.RELEASE: self._release,
             DeployStep.POST_DEPLOY: self._post_deploy,
-            DeployStep.RETIRE: lambda: self._steps.retire(instance),
+            DeployStep.RETIRE: lambda: self._steps.retire(instance, self._plan.before),
             DeployStep.VERDICT: self._steps.check_health,
         }
 
@@ -188,6 +189,21 @@ class DeployRun:
         self._hold_started = time.monotonic()
         if in_flight := self._steps.hold():
             raise in_flight_error(in_flight, self._plan.label)
+
+    @property
+    def _warms_page_cache(self) -> bool:
+        """Warming would prolong a hold. A rollback finds the earlier instance's pages still cached."""
+        return self._plan.kind == DEPLOY and not self.held
+
+    def _warm(self) -> None:
+        self._steps.warm(self._plan.instance, is_return=self._plan.kind == ROLLBACK)
+        if self._warms_page_cache:
+            self._steps.warm_page_cache(self._plan.instance)
+
+    def _switch(self) -> None:
+        self._steps.switch(self._plan.instance, at_once=bool(self.held))
+        if self._warms_page_cache:
+            self._steps.clear_blocks(self._plan.instance)
 
     def _release(self) -> None:
         self._steps.release()

@@ -98,7 +98,9 @@ class DeployRunner:
             after = steps.last_observation or observe(self._nodes)
             journal.write("snapshot", **build_cluster_state(self._environment, after).to_line("after"))
             report = run.report(journal.path)
-            journal.write("done", seconds=round(report.seconds, 1), result=report.to_dict())
+            # A resumed run does not know whether the post-deploy hook succeeded.
+            result = {**report.to_dict(), "complete": run.problem is None and remaining == list(plan.steps)}
+            journal.write("done", seconds=round(report.seconds, 1), result=result)
         if run.problem is not None:
             raise run.problem
         return report

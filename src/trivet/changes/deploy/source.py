@@ -33,6 +33,8 @@ PROJECT_DIRECTORY = "project"
 """Subdirectory of a release with its project's configuration files from the last build or deploy."""
 COMPANIONS_FILE = ".releases.json"
 """File in that directory that lists the releases deployed with this one."""
+CHECKOUT_DIRECTORY = ".checkout"
+"""Subdirectory of the release store with the last commit that was checked out."""
 DEPLOY_COMMAND = "trivet deploy ENV DIR"
 SAVED_FILES = (*MAGENTO_MARKERS, LOCK)
 """Files saved for each application: those that identify Magento, and the lock file, which lists extensions."""
@@ -149,7 +151,9 @@ class Source:
         return tuple(item for item in others if item.runtime == SUPPORTED_RUNTIME)
 
     def _tree(self) -> AbstractContextManager[Tree]:
-        return tree_of_commit(self.directory, self.ref) if self.ref else nullcontext(tree_of_directory(self.directory))
+        if self.ref:
+            return tree_of_commit(self.directory, self.ref, releases_directory() / CHECKOUT_DIRECTORY)
+        return nullcontext(tree_of_directory(self.directory))
 
 
 @dataclass(frozen=True, slots=True)

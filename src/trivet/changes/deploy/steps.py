@@ -7,6 +7,7 @@ A node that becomes unreachable is skipped. When it returns, it activates the re
 from __future__ import annotations
 
 import json
+import tempfile
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from pathlib import Path
@@ -21,7 +22,9 @@ from trivet.machines.remote import Nodes, Observation, RemoteResult, observe
 from trivet.model import Environment, Node
 from trivet.node.common.wait import attempts
 from trivet.node.health.findings import State
+from trivet.node.services.application.archive_patch import write_patch
 from trivet.node.services.application.instance import Instance
+from trivet.node.specs.cache import ENABLED as CACHE_ENABLED
 from trivet.text import abbreviate
 
 UPLOAD_SECONDS = 1800.0
@@ -63,15 +66,37 @@ class DeploySteps:
         """The error for each node that became unreachable."""
         self.last_observation: Observation | None = None
         """The result of the last health check."""
+        # A resumed deploy must assume so.
+        self._has_rendered_pages = bool(environment.terms[CACHE_ENABLED])
 
     @property
     def present(self) -> list[Node]:
         return [node for node in self._environment.machines if node.in_service and node.name not in self.lost]
 
     def ship(self, release: str, archive: Path, sha256: str) -> None:
-        """Upload the archive to the shared volume and unpack it on every node."""
-        self._send_to_one(archive, "release", "receive", release, "--sha256", sha256, timeout=UPLOAD_SECONDS)
+        """Upload what the shared volume lacks of the archive, and unpack it on every node."""
+        if not self._upload_changes(release, archive, sha256):
+            self._send_to_one(archive, "release", "receive", release, "--sha256", sha256, timeout=UPLOAD_SECONDS)
         self._everywhere("release", "unpack", release, "--sha256", sha256, timeout=UNPACK_SECONDS)
+
+    def _upload_changes(self, release: str, archive: Path, sha256: str) -> bool:
+        """Return whether the volume now has the archive. A damaged earlier archive prevents that."""
+        query = ("release", "stored", release, "--sha256", sha256)
+        result = self._on_one(lambda node: self._nodes.run_agent(node, query, UPLOAD_SECONDS))
+        if result is None or result.code != 0:
+            return False
+        if (stored := parse_or_halt(self._nodes, result, query))["complete"]:
+            return True
+        argv = ["trivet-agent", "release", "receive", release, "--sha256", sha256, "--patch"]
+        with tempfile.NamedTemporaryFile(prefix="trivet-patch-") as patch:
+            if not write_patch(archive, set(stored["segments"]), patch):
+                return False
+            patch.flush()
+            result = self._on_one(lambda node: self._nodes.send(node, argv, Path(patch.name), UPLOAD_SECONDS))
+            if result is None or result.code != 0:
+                return False
+            self._log(result.node, f"uploaded {patch.tell()} of {archive.stat().st_size} bytes; the rest is unchanged")
+        return True
 
     def runtime(self, instance: Instance | str) -> list[str]:
         """Install the PHP that a new or a named earlier instance needs on every node, and return any warnings."""
@@ -250,10 +275,29 @@ class DeploySteps:
         """Run an agent command that must run on this particular node. Raise ChangeHalted if it fails."""
         return parse_or_halt(self._nodes, self._nodes.run_agent(self._environment.node(name), words, timeout), words)
 
-    def warm(self, instance: str) -> None:
+    def warm(self, instance: str, *, is_return: bool = False) -> None:
         """Reload the instance's settings, and halt unless its warm-up pages work on every node."""
-        responses = self._everywhere("release", "warm", instance, timeout=PREPARE_SECONDS)
+        options = ["--return"] if is_return else []
+        responses = self._everywhere("release", "warm", instance, *options, timeout=PREPARE_SECONDS)
         self._check_pages(responses, health_page=self._health_page)
+
+    def warm_page_cache(self, instance: str) -> None:
+        """Fill each node's page cache with the instance's most requested pages. Until the switch, nobody gets them."""
+        if not self._environment.terms[CACHE_ENABLED]:
+            return
+        responses = self._agents(self._proxies, "cache", "warm", instance, timeout=PREPARE_SECONDS)
+        self._has_rendered_pages = any(response["pages"] for response in responses.values())
+        for name, response in responses.items():
+            if response["pages"]:
+                self._log(name, f"cached {response['pages']} pages of the new release")
+
+    def clear_blocks(self, instance: str) -> None:
+        """Clear the blocks that warming has cached: a save before the switch cleared only the old release's."""
+        if self._has_rendered_pages:
+            argv = ("release", "clear-blocks", instance)
+            result = self._on_one(lambda node: self._nodes.run_agent(node, argv, CHECK_SECONDS))
+            if result and result.code != 0:
+                self._log(result.node, f"W: run `bin/magento cache:clean block_html`: {result.error or result.output}")
 
     def record(self, instance: str) -> None:
         """Record the instance as active, so that nodes use it when they return."""
@@ -273,9 +317,11 @@ class DeploySteps:
             if self._agents([node], *argv, timeout=SWITCH_SECONDS):
                 self._log(node.name, f"serving {instance}")
 
-    def retire(self, instance: str) -> None:
-        """Stop the previous instance."""
-        self._everywhere("release", "retire", instance, timeout=SWITCH_SECONDS)
+    def retire(self, instance: str, before: str | None) -> None:
+        """Put the previous instance on standby, and remove old ones."""
+        self._everywhere(
+            "release", "retire", instance, *(["--standby", before] if before else []), timeout=SWITCH_SECONDS
+        )
 
     def discard(self, instance: str) -> None:
         """Remove an instance that was never activated from every reachable node."""

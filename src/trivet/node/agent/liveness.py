@@ -14,6 +14,7 @@ from pathlib import Path
 
 from trivet.node.agent.symptoms import REPAIRS
 from trivet.node.common.repair import LivenessCheck, UpServers
+from trivet.node.common.standby import standby_units
 from trivet.node.health.config import HAPROXY_SOCKET, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, unix_request
 from trivet.node.health.parallel import run_parallel
@@ -71,7 +72,9 @@ def start_markers(units: tuple[str, ...], slices: tuple[Path, ...] = SYSTEM_SLIC
 def _cgroups(directory: Path, unit: str) -> Iterable[Path]:
     if unit != PHP_FPM:
         return (directory / f"{unit}.service",)
-    return (path for pattern in ("php*-fpm.service", "trivet-app@*.service") for path in directory.glob(pattern))
+    groups = (path for pattern in ("php*-fpm.service", "trivet-app@*.service") for path in directory.glob(pattern))
+    ignored = standby_units()
+    return (path for path in groups if path.name not in ignored)
 
 
 def _has_process(directory: Path, unit: str) -> bool:

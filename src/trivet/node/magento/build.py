@@ -14,7 +14,6 @@ from trivet.node.magento.inputs import Inputs
 from trivet.node.specs import magento as magento_spec
 from trivet.node.specs.application import BUILT
 
-COMPOSER = ("composer", "--no-ansi", "--no-interaction")
 BASE_FILES = ("bin/magento", "app/bootstrap.php", "app/etc/di.xml", "pub/index.php", "setup/src", "lib/web")
 """Composer copies these from the package ``magento2-base``, but only when it installs that package."""
 MOUNTED = ("app/etc", "pub/media", "pub/static")
@@ -30,7 +29,7 @@ def build(inputs: Inputs) -> None:
         remove(Path(name))
     clear(STATIC_DIRECTORY)
     clear(Path("var"))
-    run(*COMPOSER, "install", "--no-dev", "--no-progress", "--prefer-dist")
+    run(*magento_spec.COMPOSER_INSTALL)
     _restore_base_files()
     for manifest in sorted(Path().glob(magento_spec.TAILWIND)):
         _build_theme(manifest)
@@ -38,7 +37,7 @@ def build(inputs: Inputs) -> None:
     if not config.is_file():
         magento("module:enable", "--all")
     magento("setup:di:compile")
-    run(*COMPOSER, "dump-autoload", "--no-dev", "--optimize")
+    run(*magento_spec.COMPOSER, "dump-autoload", "--no-dev", "--optimize")
     on_deploy = inputs.settings.get("static") == magento_spec.STATIC_ON_DEPLOY
     if on_deploy or not magento_spec.has_scopes(config.read_text(encoding="utf-8", errors="replace")):
         log("Static content will be generated during the deploy")

@@ -40,7 +40,9 @@ absolute links into it (``Filesystem/DirectoryCopier/SubSymlinkStrategy``)."""
 HOOKS = ("deploy", "post_deploy")
 SHARED_MEMORY_MIB = 256
 """Size of the private ``/dev/shm`` of each unit of an instance. Magento's L2 cache empties itself when that is full."""
-STEPS = 5
+STANDBY_MINUTES = 10
+"""How long the previous instance keeps running after a deploy or rollback."""
+STEPS = 6
 """The version of the deploy steps that an agent supports. Increment it for each step that older agents lack."""
 
 SPEC = ServiceSpec(

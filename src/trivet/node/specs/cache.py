@@ -47,6 +47,11 @@ SETTINGS_FILE = Place(
     default=Path("/etc/trivet/cache.json"),
     what="0600, written by role `cache`: number of pages to warm, and the CDN token",
 )
+CANDIDATE_SOCKET = Place(
+    name="cache_candidate_socket",
+    default=Path("/run/trivet-app/candidate"),
+    what="link to a new instance's socket while Varnish fetches pages from it",
+)
 VARNISH_UNIT, RELAY_UNIT = "varnish", "trivet-purge"
 BACKEND = Backend(name="cache", servers=PORT, asks="cache", chooses="by a hash of the path")
 
@@ -54,7 +59,7 @@ SPEC = ServiceSpec(
     service="cache",
     units=(Unit(name=VARNISH_UNIT), Unit(name=RELAY_UNIT)),
     ports=(PORT, ADMIN_PORT, ORIGIN_PORT, PURGE_PORT, RELAY_PORT),
-    places=(SETTINGS_FILE,),
+    places=(SETTINGS_FILE, CANDIDATE_SOCKET),
     names=(CHECK_PAGE, INSTANCE_HEADER),
     backends=(BACKEND,),
     drainable=True,

@@ -15,6 +15,8 @@ SKIP_UPGRADE, SKIP_STATIC = "upgrade", "static"
 STATIC_AUTO, STATIC_ON_DEPLOY = "auto", "deploy"
 STATIC_BY_BUILD = ".static_content_deploy"
 """Marks a release whose build generated the static content. ece-tools writes the same file."""
+COMPOSER = ("composer", "--no-ansi", "--no-interaction")
+COMPOSER_INSTALL = (*COMPOSER, "install", "--no-dev", "--no-progress", "--prefer-dist")
 CONFIG_FILE, ENV_FILE = "app/etc/config.php", "app/etc/env.php"
 TAILWIND = "app/design/frontend/*/*/web/tailwind/package.json"
 """Themes, such as Hyvä's, whose CSS is built by npm."""

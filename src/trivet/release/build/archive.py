@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Validate the builder's output file by file and repack it as a release archive.
+"""Validate the result of a build file by file, and list it as the members of a release archive.
 
 The builder is untrusted. A release contains only directories, regular files and symlinks under ``app/``, owned by root
 with mode 0755 or 0644. Identical files produce an identical archive. Each file's mtime is derived from its content, so
@@ -9,29 +9,25 @@ with mode 0755 or 0644. Identical files produce an identical archive. Each file'
 from __future__ import annotations
 
 import hashlib
+import os
 import posixpath
-import subprocess
-import tarfile
-import tempfile
-from collections.abc import Collection, Mapping
-from contextlib import suppress
-from dataclasses import dataclass, field
+import stat
+from collections.abc import Callable, Collection, Iterator, Mapping, MutableMapping, Sequence
+from dataclasses import dataclass
 from pathlib import Path
-from typing import IO
 
 from trivet.errors import BuildError
+from trivet.node.services.application.segments import BLOCK_BYTES, Member
 from trivet.release.build.secrets import Secrets
-from trivet.release.build.settings import MIB
 
 ROOT = "app"
-IN_MEMORY_BYTES = 16 * MIB
-CHUNK_BYTES = MIB
-BASE_MTIME = 1_000_000_000
-MTIME_RANGE = 2**29
-"""File mtimes fall within the 17 years after September 2001."""
 MAX_SYMLINK_HOPS = 40
-SETUID = 0o6000
-COMPRESS = ("zstd", "-q", "-T2", "-5", "-f", "-o")
+SETUID = stat.S_ISUID | stat.S_ISGID
+OMITTED_PATHS = (".magento", ".platform")
+OMITTED_NAME = ".git"
+
+Entry = tuple[str, os.stat_result]
+"""A path relative to the application, and its ``lstat``."""
 
 
 @dataclass(frozen=True)
@@ -42,136 +38,105 @@ class ArchiveRules:
         secrets: Values that no file may contain.
         mounts: Mount points; their paths must not pass through a symlink.
         largest_bytes: Maximum total size of all files.
-        keep: Paths, relative to the application, of files whose content is returned to the caller.
     """
 
     secrets: Secrets
     mounts: Collection[str]
     largest_bytes: int
     largest_file_bytes: int
-    keep: Collection[str] = ()
 
 
-@dataclass
-class ArchiveSummary:
-    """Summary of a packed archive.
-
-    Attributes:
-        files: Number of files, including symlinks.
-        size_bytes: Total uncompressed size.
-        links: Symlink targets by path.
-        kept: Content of the files listed in the rules' ``keep``.
-    """
-
-    files: int = 0
-    size_bytes: int = 0
-    links: dict[str, str] = field(default_factory=dict)
-    kept: dict[str, bytes] = field(default_factory=dict)
+def walk(folder: Path, descend: Callable[[str], bool] = lambda _path: True) -> Iterator[Entry]:
+    """Yield everything below a directory in the order of an archive. Symlinks are not followed."""
+    pending = _children(folder, "")
+    while pending:
+        path, status = pending.pop()
+        yield path, status
+        if stat.S_ISDIR(status.st_mode) and descend(path):
+            pending += _children(folder, f"{path}/")
 
 
-def pack(source: IO[bytes], archive: Path, rules: ArchiveRules) -> ArchiveSummary:
-    """Validate the tar stream ``source`` and write it, compressed, to ``archive``.
+def _children(folder: Path, prefix: str) -> list[Entry]:
+    with os.scandir(f"{folder}/{prefix}") as children:
+        ordered = sorted(children, key=lambda child: os.fsencode(child.name), reverse=True)
+    return [(prefix + child.name, child.stat(follow_symlinks=False)) for child in ordered]
+
+
+def _is_included(path: str) -> bool:
+    return path not in OMITTED_PATHS and path.rpartition("/")[2] != OMITTED_NAME
+
+
+def list_members(folder: Path, rules: ArchiveRules, hashes: MutableMapping[str, str]) -> list[Member]:
+    """Validate a built application, and return the members of its archive. Nothing may be writing to it.
+
+    Args:
+        hashes: The SHA-256 of files that are known to contain no secret, by path. The other files are read and added.
 
     Raises:
         BuildError: A file is not allowed in a release.
     """
-    packed = ArchiveSummary()
-    with (
-        tempfile.TemporaryFile() as stderr,
-        subprocess.Popen([*COMPRESS, str(archive)], stdin=subprocess.PIPE, stderr=stderr) as compressor,
-    ):
-        assert compressor.stdin is not None
-        try:
-            with (
-                tarfile.open(fileobj=source, mode="r|") as reader,
-                tarfile.open(fileobj=compressor.stdin, mode="w|", format=tarfile.GNU_FORMAT) as writer,
-            ):
-                for member in reader:
-                    copy_member(member, reader, writer, rules, packed)
-        except tarfile.TarError as error:
-            raise BuildError(f"cannot read the builder's archive: {error}") from error
-        except BrokenPipeError:
-            # The exit code of zstd, checked below, gives the reason.
-            pass
-        with suppress(BrokenPipeError):
-            compressor.stdin.close()
-        if (code := compressor.wait()) != 0:
-            stderr.seek(0)
-            reason = stderr.read().decode(errors="replace").strip() or f"zstd exited with code {code}"
-            raise BuildError(f"cannot compress the archive into {archive}: {reason}")
-    _check_links(packed.links, rules.mounts)
-    return packed
+    members, total = [Member(ROOT, stat.S_IFDIR | 0o755)], 0
+    try:
+        for path, status in walk(folder, _is_included):
+            if _is_included(path):
+                members.append(member := describe(folder, (path, status), rules, hashes))
+                check_total(total := total + member.size, rules)
+    except OSError as error:
+        path = os.fsdecode(error.filename or "").removeprefix(str(folder))
+        raise BuildError(f"cannot read {_display_path(ROOT + path)[:200]}: {error.strerror}") from error
+    _check_links({item.name: item.content for item in members if stat.S_ISLNK(item.mode)}, rules.mounts)
+    return members
 
 
-def copy_member(
-    member: tarfile.TarInfo,
-    reader: tarfile.TarFile,
-    writer: tarfile.TarFile,
-    rules: ArchiveRules,
-    packed: ArchiveSummary,
-) -> None:
-    """Validate one tar member and write it with normalized owner, mode and mtime."""
-    name = _validate_name(member.name)
-    entry = tarfile.TarInfo(name)
-    entry.uname = entry.gname = "root"
-    entry.mtime = BASE_MTIME
-    if member.issym():
-        entry.type, entry.mode = tarfile.SYMTYPE, 0o777
-        entry.linkname = packed.links[name] = _relative_target(name, member.linkname)
-        packed.files += 1
-        writer.addfile(entry)
-    elif not (member.isdir() or member.isreg()):
+def describe(folder: Path, entry: Entry, rules: ArchiveRules, hashes: MutableMapping[str, str]) -> Member:
+    """Validate one entry, and return it with a normalized mode. See :func:`list_members`."""
+    path, status = entry
+    name, mode = f"{ROOT}/{path}", status.st_mode
+    if stat.S_ISLNK(mode):
+        return Member(name, stat.S_IFLNK | 0o777, 0, _relative_target(name, os.readlink(folder / path)))  # noqa: PTH115
+    if not (stat.S_ISDIR(mode) or stat.S_ISREG(mode)):
         raise BuildError(f"{_display_path(name)} is not allowed in a release: it is not a file, directory or symlink")
-    elif member.mode & SETUID:
+    if mode & SETUID:
         raise BuildError(
-            f"{_display_path(name)} has the setuid or setgid bit (mode {member.mode & 0o7777:04o}), which is not"
+            f"{_display_path(name)} has the setuid or setgid bit (mode {mode & 0o7777:04o}), which is not"
             f" allowed in a release; run chmod ug-s {_display_path(name)}"
         )
-    elif member.isdir():
-        entry.type, entry.mode = tarfile.DIRTYPE, 0o755
-        writer.addfile(entry)
-    else:
-        entry.mode = 0o755 if member.mode & 0o100 else 0o644
-        packed.files += 1
-        packed.size_bytes += member.size
-        check_size(name, member.size, packed.size_bytes, rules)
-        stream = reader.extractfile(member)
-        assert stream is not None
-        _copy_file(stream, entry, writer, rules, packed)
-
-
-def _copy_file(
-    stream: IO[bytes], entry: tarfile.TarInfo, writer: tarfile.TarFile, rules: ArchiveRules, packed: ArchiveSummary
-) -> None:
-    digest = hashlib.sha256()
-    overlap = b""
-    with tempfile.SpooledTemporaryFile(max_size=IN_MEMORY_BYTES) as content:
-        while chunk := stream.read(CHUNK_BYTES):
-            digest.update(chunk)
-            content.write(chunk)
-            if rules.secrets.occur_in(overlap + chunk):
-                raise BuildError(
-                    f"{_display_path(entry.name)} contains the value of a secret, which is not allowed in a release;"
-                    " remove it in the build hook"
-                )
-            overlap = (overlap + chunk)[-rules.secrets.overlap :] if rules.secrets.overlap else b""
-        entry.size = content.tell()
-        entry.mtime = BASE_MTIME + int.from_bytes(digest.digest()[:4], "big") % MTIME_RANGE
-        relative_path = entry.name.removeprefix(f"{ROOT}/")
-        content.seek(0)
-        if relative_path in rules.keep:
-            packed.kept[relative_path] = content.read()
-            content.seek(0)
-        writer.addfile(entry, content)
-
-
-def check_size(name: str, size: int, total: int, rules: ArchiveRules) -> None:
-    """Raise BuildError if a file or the running total exceeds its size limit."""
-    if size > rules.largest_file_bytes:
+    if stat.S_ISDIR(mode):
+        return Member(name, stat.S_IFDIR | 0o755)
+    if status.st_size > rules.largest_file_bytes:
         raise BuildError(
-            f"{_display_path(name)} is {size} bytes; the limit for one file is {rules.largest_file_bytes}"
+            f"{_display_path(name)} is {status.st_size} bytes; the limit for one file is {rules.largest_file_bytes}"
             " (build setting `largest_file_bytes`)"
         )
+    if path not in hashes:
+        hashes[path] = _hash_file(f"{folder}/{path}", name, rules.secrets)
+    return Member(name, stat.S_IFREG | (0o755 if mode & stat.S_IXUSR else 0o644), status.st_size, hashes[path])
+
+
+def _hash_file(path: str, name: str, secrets: Secrets) -> str:
+    digest, overlap = hashlib.sha256(), b""
+    for block in read_file(path):
+        digest.update(block)
+        if secrets.occur_in(overlap + block):
+            raise BuildError(
+                f"{_display_path(name)} contains the value of a secret, which is not allowed in a release;"
+                " remove it in the build hook"
+            )
+        overlap = (overlap + block)[-secrets.overlap :] if secrets.overlap else b""
+    return digest.hexdigest()
+
+
+def read_file(path: str) -> Iterator[bytes]:
+    """Yield the content of a file that is not a symlink."""
+    descriptor = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_CLOEXEC)
+    try:
+        while block := os.read(descriptor, BLOCK_BYTES):
+            yield block
+    finally:
+        os.close(descriptor)
+
+
+def check_total(total: int, rules: ArchiveRules) -> None:
     if total > rules.largest_bytes:
         raise BuildError(
             f"the application is at least {total} bytes; the limit for a release is {rules.largest_bytes}"
@@ -179,11 +144,10 @@ def check_size(name: str, size: int, total: int, rules: ArchiveRules) -> None:
         )
 
 
-def _validate_name(name: str) -> str:
-    parts = name.rstrip("/").split("/")
-    if parts[0] != ROOT or ".." in parts or "" in parts:
-        raise BuildError(f"the build archive contains {name!r}, which is outside the application")
-    return "/".join(parts)
+def hidden_mounts(members: Sequence[Member], mounts: Collection[str]) -> list[str]:
+    """Return the mounts that will hide some of the members."""
+    parents = {member.name.rpartition("/")[0] for member in members}
+    return [mount for mount in mounts if f"{ROOT}/{mount.strip('/')}" in parents]
 
 
 def _relative_target(name: str, target: str) -> str:

@@ -5,24 +5,30 @@ from __future__ import annotations
 
 import hashlib
 import json
+import stat
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
+from trivet.containers.shell import remove_directory
 from trivet.errors import BuildError, TrivetError
+from trivet.node.services.application.segments import Member
+from trivet.node.specs.application import HOME
 from trivet.node.specs.php import loaded_extensions
-from trivet.release.build import magento, verbatim
-from trivet.release.build.archive import ArchiveRules, ArchiveSummary, check_size, pack, sha256_of
+from trivet.release.build import magento, steps, verbatim
+from trivet.release.build.archive import ROOT, ArchiveRules, hidden_mounts, read_file, sha256_of
 from trivet.release.build.builder import RUN_DIRECTORY, builder
-from trivet.release.build.cache import locked_cache
+from trivet.release.build.cache import locked_cache, workspace_directory
 from trivet.release.build.context import ENVIRONMENT_SCRIPT, BuildContext
 from trivet.release.build.credentials import check_credentials
 from trivet.release.build.dependencies import install_dependencies, install_packages
 from trivet.release.build.lfs import find_pointers, reject_pointers, warn_about_pointers
 from trivet.release.build.log import Log
 from trivet.release.build.nodejs import install_nodejs
+from trivet.release.build.pack import pack
 from trivet.release.build.recipe import BuilderSpec, builder_spec, extensions_of
 from trivet.release.build.secrets import Secrets
 from trivet.release.build.settings import BuildSettings
@@ -30,13 +36,13 @@ from trivet.release.build.splice import CannotSplice, splice
 from trivet.release.build.store import ARCHIVE, FORMAT, ID_DIGITS, LOG, SBOM, Release, Store
 from trivet.release.build.tree import Contents, Tree
 from trivet.release.build.variables import build_environment, render_exports, render_ini
+from trivet.release.build.workspace import Workspace, source_origins
 from trivet.release.project.application import Application
 from trivet.text import abbreviate
 
 HOOK = f"{RUN_DIRECTORY}/build-hook"
-FIND_LARGE_FILE = "find /app -xdev -type f -size +{bytes}c -printf '%s %P\\n' | head -n 1"
-MEASURE_TOTAL_SIZE = "du --summarize --apparent-size --block-size=1 /app | cut -f 1"
-FIND_FIRST_ENTRY = 'find "/app/$(cat)" -mindepth 1 -maxdepth 1 -print -quit 2>/dev/null'
+EARLIER_ARCHIVES = 5
+"""How many of an application's latest archives a new one may copy segments from."""
 
 
 def release_name(tree_id: str, application: Application, settings: BuildSettings) -> str:
@@ -144,12 +150,24 @@ class _BuildJob:
     def files(self) -> Path:
         return self.tree.folder(self.application.root)
 
+    @cached_property
+    def inputs_hash(self) -> str:
+        """A hash of the inputs other than the files."""
+        return release_name("", self.application, self.settings)
+
+    @cached_property
+    def sources(self) -> verbatim.Sources | None:
+        return verbatim.collect_sources(self.contents, self.files, self.application, self.inputs_hash)
+
+    @property
+    def rules(self) -> ArchiveRules:
+        mounts, settings = [mount.path for mount in self.application.mounts], self.settings
+        return ArchiveRules(Secrets(settings.secrets), mounts, settings.largest_bytes, settings.largest_file_bytes)
+
 
 def _create_release(job: _BuildJob, cache: Path) -> dict[str, Any]:
     """Create the release, by patching an earlier one if possible, and return its manifest."""
-    inputs_hash = release_name("", job.application, job.settings)
-    sources = verbatim.collect_sources(job.contents, job.files, job.application, inputs_hash)
-    if sources is None:
+    if (sources := job.sources) is None:
         return _build_in_container(job, cache)
     sources.keep(job.folder)
     base = None if job.settings.rebuild else verbatim.find_base_release(sources, job.store)
@@ -169,28 +187,54 @@ def _splice_release(job: _BuildJob, base: Release, changed: Mapping[str, str | N
     """
     from trivet.release.build import sbom
 
-    rules = _archive_rules(job)
-    packed = splice(base.archive, job.folder / ARCHIVE, job.files, changed, rules, verbatim.derived_paths(changed))
+    members = splice(base.archive, job.folder / ARCHIVE, job.files, changed, job.rules, verbatim.derived_paths(changed))
     job.log.step(f"Reusing the build of {base.name} with {abbreviate(sorted(changed), limit=3)}")
-    manifest = _manifest(job, packed, base.manifest["built_with"])
+    manifest = _manifest(job, members, base.manifest["built_with"])
     sbom_json = sbom.copy_for_release(base.parts.read_text(encoding="utf-8"), manifest["release"], job.contents.id)
     (job.folder / SBOM).write_text(sbom_json, encoding="utf-8")
     return manifest
 
 
 def _build_in_container(job: _BuildJob, cache: Path) -> dict[str, Any]:
-    """Run a full build in a builder container and return the manifest."""
+    """Run the build in a builder container and return the manifest."""
     # Imported here because CycloneDX is slow to load and every command imports this module.
     from trivet.release.build import sbom
 
-    application, settings, contents, log = job.application, job.settings, job.contents, job.log
+    application, settings = job.application, job.settings
     needs = builder_spec(application, settings)
     for warning in needs.warnings:
-        log.warning(warning)
+        job.log.warning(warning)
+    directory = workspace_directory(settings.cache, settings.project, application.name)
+    if settings.rebuild:
+        remove_directory(directory)
+    workspace = Workspace(directory, _hash_secrets(settings.secrets))
+    debian_packages = _run_builder(job, needs, cache, workspace, sbom.DEBIAN_QUERY)
+    members = _pack_application(job, workspace)
+    job.log.step("Beaming package to its final destination.")
+    manifest = _manifest(job, members, {"image": needs.image.alias, "packages": _tool_versions(debian_packages, needs)})
+    files = {member.name.removeprefix(f"{ROOT}/") for member in members if stat.S_ISREG(member.mode)}
+    lists = {path: (workspace.app / path).read_bytes() for path in sbom.PACKAGE_FILES if path in files}
+    sbom_json = sbom.generate(manifest["release"], job.contents.id, lists, debian_packages)
+    (job.folder / SBOM).write_text(sbom_json, encoding="utf-8")
+    return manifest
+
+
+def _run_builder(job: _BuildJob, needs: BuilderSpec, cache: Path, workspace: Workspace, query: Sequence[str]) -> str:
+    """Build the application in the workspace, and return the output of ``query`` in the builder."""
+    application, settings, contents, log = job.application, job.settings, job.contents, job.log
+    origins, folders = source_origins(job.files, contents.blobs), {HOME: workspace.app}
+    packages = None
+    if job.sources is not None:
+        folders[steps.COMPILED] = steps.compiled_directory(workspace, job.sources.rest)
+        if key := steps.packages_key(application, job.files, contents.blobs, job.inputs_hash):
+            packages = steps.Packages(workspace, key, origins)
+    if not (has_packages := packages is not None and packages.restore()):
+        workspace.restore(origins)
     with builder(
         needs.image,
         label=f"{settings.project}/{application.name}",
         cache=cache,
+        folders=folders,
         with_network=settings.network,
         memory_mib=settings.memory_mib,
         progress=log.step,
@@ -198,27 +242,27 @@ def _build_in_container(job: _BuildJob, cache: Path) -> dict[str, Any]:
         work = BuildContext(container, application, settings, needs, contents, job.files, log)
         lfs_pointers = find_pointers(work.folder, contents.files)
         warn_about_pointers(work, lfs_pointers)
-        container.copy_files(work.folder, contents.files)
         environment = _configure(work)
-        check_credentials(work, environment)
+        if not has_packages:
+            check_credentials(work, environment)
         if needs.nodejs_archive:
             install_nodejs(work, needs.nodejs_archive)
         install_dependencies(work)
+        if has_packages:
+            log.step("Reusing the Composer packages of the last build.")
+        elif packages is not None:
+            packages.install(work)
         install_packages(work)
+        if job.sources is not None:
+            steps.wrap_php(work)
         magento.before_hook(work)
         _run_hook(work)
         magento.after_hook(work)
         reject_pointers(work, lfs_pointers)
-        packed = _pack_application(work, job.folder / ARCHIVE, _archive_rules(job, sbom.PACKAGE_FILES))
-        debian_packages = container.check_output(sbom.DEBIAN_QUERY)
-    log.step("Beaming package to its final destination.")
-    manifest = _manifest(job, packed, {"image": needs.image.alias, "packages": _tool_versions(debian_packages, needs)})
-    sbom_json = sbom.generate(manifest["release"], contents.id, packed.kept, debian_packages)
-    (job.folder / SBOM).write_text(sbom_json, encoding="utf-8")
-    return manifest
+        return container.check_output(query)
 
 
-def _manifest(job: _BuildJob, packed: ArchiveSummary, built_with: Mapping[str, Any]) -> dict[str, Any]:
+def _manifest(job: _BuildJob, members: Sequence[Member], built_with: Mapping[str, Any]) -> dict[str, Any]:
     application, contents, archive = job.application, job.contents, job.folder / ARCHIVE
     digest, is_php = sha256_of(archive), application.runtime == "php"
     return {
@@ -232,8 +276,8 @@ def _manifest(job: _BuildJob, packed: ArchiveSummary, built_with: Mapping[str, A
         "php": application.version if is_php else None,
         "extensions": list(extensions_of(application)) if is_php else [],
         "built_with": built_with,
-        "files": packed.files,
-        "bytes": packed.size_bytes,
+        "files": sum(not stat.S_ISDIR(member.mode) for member in members),
+        "bytes": sum(member.size for member in members),
         "archive": {"sha256": digest, "bytes": archive.stat().st_size},
     }
 
@@ -264,23 +308,22 @@ def _run_hook(work: BuildContext) -> None:
         raise BuildError(f"The build hook failed with status code {status}. Aborted build.")
 
 
-def _archive_rules(job: _BuildJob, keep: Sequence[str] = ()) -> ArchiveRules:
-    return ArchiveRules(
-        secrets=Secrets(job.settings.secrets),
-        mounts=[mount.path for mount in job.application.mounts],
-        largest_bytes=job.settings.largest_bytes,
-        largest_file_bytes=job.settings.largest_file_bytes,
-        keep=keep,
+def _pack_application(job: _BuildJob, workspace: Workspace) -> list[Member]:
+    job.log.step("Executing pre-flight checks...")
+    members = workspace.members(job.rules)
+    workspace.save()
+    for mount in hidden_mounts(members, job.rules.mounts):
+        job.log.warning(f"The mount '/{mount}' has a path that overlaps with a non-empty folder.")
+        job.log.warning("Files that the repository or the build hook put there will be hidden at runtime.")
+    job.log.step("Compressing application.")
+    earlier = [release.archive for release in job.store.list() if release.application == job.application.name]
+    pack(
+        members,
+        lambda member: read_file(f"{workspace.app}{member.name.removeprefix(ROOT)}"),
+        job.folder / ARCHIVE,
+        [] if job.settings.rebuild else earlier[:EARLIER_ARCHIVES],
     )
-
-
-def _pack_application(work: BuildContext, archive: Path, rules: ArchiveRules) -> ArchiveSummary:
-    # Background processes started by a hook could still be writing files.
-    work.builder.kill_processes()
-    check_result(work, rules)
-    work.log.step("Compressing application.")
-    with work.builder.export_application() as stream:
-        return pack(stream, archive, rules)
+    return members
 
 
 def _tool_versions(debian_packages: str, needs: BuilderSpec) -> dict[str, str]:
@@ -288,18 +331,3 @@ def _tool_versions(debian_packages: str, needs: BuilderSpec) -> dict[str, str]:
     rows = (line.split() for line in debian_packages.splitlines())
     versions = {name: version for name, version, _architecture in rows if name in reported}
     return versions | ({"nodejs": needs.nodejs_archive.version} if needs.nodejs_archive else {})
-
-
-def check_result(work: BuildContext, rules: ArchiveRules) -> None:
-    """Enforce the size limits, and warn about files that a mount will hide."""
-    work.log.step("Executing pre-flight checks...")
-    large = work.builder.run_script(FIND_LARGE_FILE.format(bytes=rules.largest_file_bytes), "", user=0).stdout.strip()
-    if large:
-        size, _, name = large.partition(" ")
-        check_size(f"app/{name}", int(size), 0, rules)
-    total = work.builder.run_script(MEASURE_TOTAL_SIZE, "", user=0).stdout.strip()
-    check_size("app", 0, int(total), rules)
-    for mount in work.application.mounts:
-        if work.builder.run_script(FIND_FIRST_ENTRY, mount.path, user=0).stdout.strip():
-            work.log.warning(f"The mount '/{mount.path}' has a path that overlaps with a non-empty folder.")
-            work.log.warning("Files that the repository or the build hook put there will be hidden at runtime.")

@@ -6,12 +6,10 @@ from __future__ import annotations
 import os
 import selectors
 import subprocess
-import tempfile
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import IO
 
 from trivet.containers import ephemeral
 from trivet.containers.image import Recipe
@@ -63,45 +61,9 @@ class Builder:
         options = ["--uid", str(owner), "--gid", str(owner), "--mode", mode]
         run(["incus", "file", "push", "-q", "-p", *options, "-", f"{self.name}{path}"], stdin=text, own_session=True)
 
-    def copy_files(self, folder: Path, files: Iterable[str]) -> None:
-        """Copy files from this machine to /app, owned by the build user."""
-        command = ["tar", "--extract", "--file=-", "--directory=/app", "--blocking-factor=128", "--ignore-zeros"]
-        # Python's tarfile takes a minute for a Magento project.
-        pack_command = ["env", "--unset=TAR_OPTIONS", "tar", "--create", "--file=-", f"--directory={folder}"]
-        pack_command += ["--numeric-owner", "--blocking-factor=128", "--no-recursion", "--null", "--files-from=-"]
-        with tempfile.TemporaryFile() as names, tempfile.TemporaryFile() as stderr:
-            names.writelines(os.fsencode(name) + b"\0" for name in files)
-            names.seek(0)
-            with spawn(pack_command, stdin=names, stderr=stderr) as source:
-                assert source.stdout is not None
-                with spawn(self._command(command, USER_ID), stdin=source.stdout, stderr=stderr) as target:
-                    source.stdout.close()
-                    codes = target.wait(), source.wait()
-            if any(codes):
-                stderr.seek(0)
-                reason = stderr.read().decode(errors="replace").strip()
-                raise BuildError(f"cannot copy the files into the builder: {reason}")
-
     def kill_processes(self) -> None:
         """Kill all processes of the build user."""
         run_unchecked(self._command(["pkill", "-KILL", "-u", str(USER_ID)], 0), own_session=True)
-
-    @contextmanager
-    def export_application(self) -> Iterator[IO[bytes]]:
-        """Yield a tar stream of /app without ``.git``, ``.magento`` and ``.platform``."""
-        command = [
-            *("tar", "--create", "--file=-", "--directory=/", "--sort=name", "--format=gnu", "--numeric-owner"),
-            *("--hard-dereference", "--anchored", "--exclude=app/.magento", "--exclude=app/.platform"),
-            *("--no-anchored", "--exclude=.git", "app"),
-        ]
-        with spawn(self._command(command, 0)) as process:
-            assert process.stdout is not None
-            yield process.stdout
-            # tar pads the last record beyond the end-of-archive marker.
-            while process.stdout.read(65536):
-                pass
-            if process.wait() != 0:
-                raise BuildError(f"cannot read /app in the builder: tar exited with code {process.returncode}")
 
     def _command(self, command: Iterable[str], user: int) -> list[str]:
         identity = ["--user", str(user), "--group", str(user), "--cwd", "/app"]
@@ -128,13 +90,21 @@ def _forward_output(lines: Mapping[int, LineSplitter], deadline: float) -> bool:
 
 @contextmanager
 def builder(
-    recipe: Recipe, *, label: str, cache: Path, with_network: bool, memory_mib: int, progress: ephemeral.Progress
+    recipe: Recipe,
+    *,
+    label: str,
+    cache: Path,
+    folders: Mapping[str, Path],
+    with_network: bool,
+    memory_mib: int,
+    progress: ephemeral.Progress,
 ) -> Iterator[Builder]:
     """Start a new builder and always remove it on exit.
 
     Args:
         label: Identifies the project and application being built.
         cache: Host directory to mount at /cache.
+        folders: Other host directories to mount, by their path in the builder.
         with_network: Give the builder outbound network access.
 
     Raises:
@@ -145,7 +115,7 @@ def builder(
         BUILDERS,
         recipe,
         label=label,
-        folders={CACHE: cache},
+        folders={CACHE: cache, **folders},
         with_network=with_network,
         memory_mib=memory_mib,
         progress=progress,

@@ -12,7 +12,13 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from trivet.containers.locks import locked
+from trivet.containers.shell import remove_directory
 from trivet.release.build.settings import BuildSettings
+
+
+def workspace_directory(cache: Path, project: str, application: str) -> Path:
+    """Return the directory of an application's workspace and cached steps. Builders cannot see all of it."""
+    return cache / ".workspaces" / project / application
 
 
 @contextmanager
@@ -35,5 +41,6 @@ def clear_cache(cache: Path, project: str, application: str | None) -> tuple[str
     for folder in sorted(path for path in (cache / project).glob(application or "*") if path.is_dir()):
         with locked(folder.with_suffix(".lock")):
             shutil.rmtree(folder)
+            remove_directory(workspace_directory(cache, project, folder.name))
         cleared.append(folder.name)
     return tuple(cleared)

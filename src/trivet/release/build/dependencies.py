@@ -7,6 +7,7 @@ from typing import Any
 
 from trivet.errors import BuildError
 from trivet.release.build.context import BuildContext
+from trivet.release.project.application import Application
 
 COMPOSER = "composer/composer"
 COMPOSER_INSTALL = (
@@ -32,23 +33,29 @@ def install_dependencies(work: BuildContext) -> None:
         elif language == "nodejs":
             packages = [f"{name}@{version}" for name, version in tools.items()]
             command = ["npm", "install", "--global", "--no-audit", "--no-fund", "--no-progress", *packages]
-            _install(work, command, f"dependencies.nodejs: installing {', '.join(packages)}")
+            install(work, command, f"dependencies.nodejs: installing {', '.join(packages)}")
         else:
             work.log.warning(f"dependencies.{language} is not supported; continuing without it")
+
+
+def flavor_command(application: Application) -> list[str]:
+    """Return the Composer command that the application's ``build.flavor`` runs; empty if there is none."""
+    is_composer = application.runtime == "php" and application.flavor in ("composer", "default")
+    return list(COMPOSER_INSTALL) if is_composer else []
 
 
 def install_packages(work: BuildContext) -> None:
     """Install the application's packages according to its ``build.flavor``."""
     application = work.application
-    if application.runtime == "php" and application.flavor in ("composer", "default"):
+    if command := flavor_command(application):
         if "composer.json" in work.contents.files:
             work.log.step("Found a `composer.json`, installing dependencies.")
-            _install(work, list(COMPOSER_INSTALL), "Installing Composer packages")
+            install(work, command, "Installing Composer packages")
         elif application.flavor == "composer":
             work.log.warning("build.flavor has no effect: the application has no composer.json")
     elif application.runtime == "nodejs" and application.flavor == "default" and "package.json" in work.contents.files:
         work.log.step("Found a `package.json`, installing dependencies.")
-        _install(work, ["npm", "install", "--no-audit", "--no-fund"], "Installing npm packages")
+        install(work, ["npm", "install", "--no-audit", "--no-fund"], "Installing npm packages")
 
 
 def _constraints(tools: Any) -> dict[str, str]:
@@ -64,7 +71,7 @@ def _install_php_tools(work: BuildContext, tools: dict[str, str]) -> None:
     if tools:
         packages = [f"{name}:{version}" for name, version in tools.items()]
         command = ["composer", "--no-ansi", "--no-interaction", "global", "require", "--no-progress", *packages]
-        _install(work, command, f"dependencies.php: installing {', '.join(packages)}")
+        install(work, command, f"dependencies.php: installing {', '.join(packages)}")
 
 
 def _has_composer(work: BuildContext, constraint: str) -> bool:
@@ -77,7 +84,7 @@ def _has_composer(work: BuildContext, constraint: str) -> bool:
     return True
 
 
-def _install(work: BuildContext, command: list[str], description: str) -> None:
+def install(work: BuildContext, command: list[str], description: str) -> None:
     if status := work.run(command):
         offline = "" if work.settings.network else " (the build setting `network` is off)"
         raise BuildError(f"{description} failed with status code {status}{offline}. Aborted build.")

@@ -3,10 +3,13 @@
 
 from __future__ import annotations
 
+import os
+import stat
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 from trivet.errors import BuildError
+from trivet.release.build.archive import read_file
 from trivet.release.build.context import BuildContext
 from trivet.text import abbreviate
 
@@ -24,14 +27,14 @@ done
 
 
 def find_pointers(folder: Path, files: Iterable[str]) -> tuple[str, ...]:
-    return tuple(name for name in files if _is_pointer(folder / name))
+    return tuple(name for name in files if _is_pointer(f"{folder}/{name}"))
 
 
-def _is_pointer(path: Path) -> bool:
-    if path.is_symlink() or not len(POINTER_HEADER) < path.stat().st_size <= MAX_POINTER_BYTES:
+def _is_pointer(path: str) -> bool:
+    status = os.lstat(path)
+    if not stat.S_ISREG(status.st_mode) or not len(POINTER_HEADER) < status.st_size <= MAX_POINTER_BYTES:
         return False
-    with path.open("rb") as stream:
-        return stream.read(len(POINTER_HEADER)) == POINTER_HEADER
+    return b"".join(read_file(path)).startswith(POINTER_HEADER)
 
 
 def warn_about_pointers(work: BuildContext, pointer_files: Sequence[str]) -> None:

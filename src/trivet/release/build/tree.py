@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
 import posixpath
 import shutil
@@ -14,10 +15,18 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from trivet.errors import InputError
+from trivet.release.build.checkout import locked_checkout
 from trivet.release.build.tree_id import tree_id
 
 DISABLED_GIT_SETTINGS = ("core.sparseCheckout", "index.sparse", "core.ignoreStat", "core.fsmonitor", "core.splitIndex")
 """Git settings to disable, because they make Git skip files or write next to the real index."""
+PLAIN_GIT = {
+    "GIT_CONFIG_COUNT": str(len(DISABLED_GIT_SETTINGS)),
+    **{f"GIT_CONFIG_KEY_{number}": name for number, name in enumerate(DISABLED_GIT_SETTINGS)},
+    **{f"GIT_CONFIG_VALUE_{number}": "false" for number in range(len(DISABLED_GIT_SETTINGS))},
+}
+CONVERSION_SETTINGS = r"^(filter\.|core\.(autocrlf|eol|symlinks|attributesfile)$)"
+TREE_MODE = "040000"
 PATHS_PER_COMMAND = 2000
 SUBMODULE_MODE = "160000"
 SYMLINK_MODE = "120000"
@@ -94,6 +103,26 @@ class Tree:
         return path
 
 
+@dataclass(frozen=True)
+class _CommitTree(Tree):
+    """A commit's checkout. Git already knows all ids, so no file is read.
+
+    Attributes:
+        trees: The id of each directory by path; that of the root is under ``.``.
+    """
+
+    blobs: Mapping[str, str] = field(repr=False)
+    trees: Mapping[str, str] = field(repr=False)
+
+    def contents(self, root: str) -> Contents:
+        path = self.folder(root).relative_to(self.directory).as_posix()
+        prefix = "" if path == "." else f"{path}/"
+        blobs = {name.removeprefix(prefix): blob for name, blob in self.blobs.items() if name.startswith(prefix)}
+        if not blobs:
+            raise InputError(f"{self.folder(root)} has no files to build")
+        return Contents(self.trees[path], tuple(blobs), (), blobs)
+
+
 def tree_of_directory(directory: Path) -> Tree:
     """Return the tree of a directory's current files, including uncommitted changes.
 
@@ -110,10 +139,13 @@ def tree_of_directory(directory: Path) -> Tree:
 
 
 @contextmanager
-def tree_of_commit(repository: Path, ref: str) -> Iterator[Tree]:
-    """Check out a commit, branch or tag into a temporary directory and yield its tree.
+def tree_of_commit(repository: Path, ref: str, kept: Path | None = None) -> Iterator[Tree]:
+    """Check out a commit, branch or tag, and yield its tree.
 
     Supports bare repositories and push hooks, where new objects are still in quarantine.
+
+    Args:
+        kept: A directory in which the checkout stays for the next call. By default, it is temporary.
 
     Raises:
         InputError: The repository or ref does not exist.
@@ -123,16 +155,34 @@ def tree_of_commit(repository: Path, ref: str) -> Iterator[Tree]:
     quarantine = {name: os.environ[name] for name in QUARANTINE if name in os.environ}
     git_directory = _git(["rev-parse", "--absolute-git-dir"], repository, quarantine).strip()
     commit = _git(["rev-parse", "--verify", "--end-of-options", f"{ref}^{{commit}}"], repository, quarantine).strip()
-    with tempfile.TemporaryDirectory(prefix="trivet-commit-") as scratch:
-        files = Path(scratch) / "tree"
-        files.mkdir()
-        environment = {**quarantine, "GIT_INDEX_FILE": f"{scratch}/index"}
-        _git(["read-tree", commit], repository, environment)
-        blobs = _staged_blobs(repository, environment)
-        options = [f"--git-dir={git_directory}", f"--work-tree={files}"]
-        _git([*options, "checkout-index", "--all", "--quiet"], files, environment)
-        _reject_external_links(files, blobs)
-        yield Tree(files, commit)
+    blobs, trees = _list_commit(repository, commit, quarantine)
+    attributes = [(name, blob) for name, blob in blobs.items() if name.endswith(".gitattributes")]
+    settings = _git(["config", "--get-regexp", CONVERSION_SETTINGS], repository, quarantine, no_match_code=1)
+    with locked_checkout(kept) as checkout:
+        with checkout.updating(hashlib.sha256(ascii([attributes, settings]).encode()).hexdigest()):
+            places = {"GIT_DIR": git_directory, "GIT_WORK_TREE": str(checkout.files)}
+            environment = {**quarantine, **PLAIN_GIT, **places, "GIT_INDEX_FILE": str(checkout.index)}
+            _git(["read-tree", "--reset", "-u", commit], checkout.files, environment)
+        _reject_external_links(checkout.files, blobs)
+        yield _CommitTree(checkout.files, commit, blobs, trees)
+
+
+def _list_commit(
+    repository: Path, commit: str, environment: Mapping[str, str]
+) -> tuple[dict[str, str], dict[str, str]]:
+    """Return the mode and id of each file, and the id of each directory. Reject submodules."""
+    blobs, trees = {}, {".": _git(["rev-parse", f"{commit}^{{tree}}"], repository, environment).strip()}
+    listing = _git(["ls-tree", "-r", "-t", "-z", "--full-tree", commit], repository, environment)
+    for entry in filter(None, listing.split("\0")):
+        description, _, name = entry.partition("\t")
+        mode, _kind, object_id = description.split()
+        if mode == SUBMODULE_MODE:
+            raise _submodule_error(name)
+        if mode == TREE_MODE:
+            trees[name] = object_id
+        else:
+            blobs[name] = f"{mode} {object_id}"
+    return blobs, trees
 
 
 def _work_tree_contents(directory: Path, folder: Path, commit: str | None, scratch: Path) -> Contents:
@@ -143,9 +193,7 @@ def _work_tree_contents(directory: Path, folder: Path, commit: str | None, scrat
         "GIT_INDEX_FILE": str(scratch / "index"),
         "GIT_OBJECT_DIRECTORY": str(objects),
         "GIT_ALTERNATE_OBJECT_DIRECTORIES": str(_git_path(directory, "objects")),
-        "GIT_CONFIG_COUNT": str(len(DISABLED_GIT_SETTINGS)),
-        **{f"GIT_CONFIG_KEY_{number}": name for number, name in enumerate(DISABLED_GIT_SETTINGS)},
-        **{f"GIT_CONFIG_VALUE_{number}": "false" for number in range(len(DISABLED_GIT_SETTINGS))},
+        **PLAIN_GIT,
     }
     index = _git_path(directory, "index")
     if index.exists():

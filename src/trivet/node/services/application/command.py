@@ -22,14 +22,17 @@ from trivet.node.services.application import (
     generated,
     hooks,
     instance,
+    magento,
     pending_release,
     php,
     php_packages,
     pre_deploy,
     releases,
+    standby,
     web,
     workers,
 )
+from trivet.node.services.application.archive_patch import index_segments
 from trivet.node.services.application.cron import units as cron_units
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.php import InventoryPhp
@@ -49,6 +52,9 @@ def add_commands(subparsers: Subparsers) -> None:
     add("list", run_list, "list releases and instances, and show the active one")
     receive = add("receive", run_receive, "store an archive from standard input on the shared volume", "release")
     receive.add_argument("--sha256", required=True)
+    receive.add_argument("--patch", action="store_true", help="the input omits the segments that `stored` lists")
+    stored = add("stored", run_stored, "show what the shared volume has of an archive", "release")
+    stored.add_argument("--sha256", required=True)
     unpack = add("unpack", run_unpack, "unpack a release on this node", "release")
     unpack.add_argument("--sha256", required=True)
     runtime = add("runtime", run_runtime, "install the PHP version and extensions that an instance needs")
@@ -58,7 +64,9 @@ def add_commands(subparsers: Subparsers) -> None:
     add("mounts", run_mounts, "create the shared mounts of the instance on standard input")
     add("prepare", run_prepare, "start the instance on standard input without activating it")
     add("restore", run_restore, "start a previous instance without activating it", "instance")
-    add("warm", run_warm, "reload a prepared instance and request its warm-up pages", "instance")
+    warm = add("warm", run_warm, "reload a prepared instance and request its warm-up pages", "instance")
+    warm.add_argument("--return", dest="is_return", action="store_true", help="roll back; keep the compiled code")
+    add("clear-blocks", run_clear_blocks, "clear the blocks that an instance of Magento has cached", "instance")
     add("visit", run_visit, "request the active instance's warm-up pages")
     hook = add("hook", run_hook, "run a hook and stream its output to standard error", "instance")
     hook.add_argument("hook", choices=HOOKS)
@@ -73,7 +81,9 @@ def add_commands(subparsers: Subparsers) -> None:
     run.add_argument("--built", action="append", default=[], metavar="FILE", help="use the copy of FILE in init/")
     add("record", run_record, "record the instance that rejoining nodes must activate", "instance")
     add("serve", run_serve, "activate an instance on this node", "instance")
-    add("retire", run_retire, "stop all other instances and remove old releases", "instance")
+    retire = add("retire", run_retire, "stop all other instances and remove old releases", "instance")
+    retire.add_argument("--standby", metavar="INSTANCE", help="keep this one running for a quick rollback")
+    add("end-standby", run_end_standby, "stop the instance that `retire` kept running")
     add("discard", run_discard, "stop and remove an inactive instance", "instance")
     sync = add("sync", run_sync, "activate the environment's recorded instance on this node")
     add_seconds(sync, "--wait", "time to wait for the shared volume", default=0.0)
@@ -104,8 +114,15 @@ def run_list(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
 
 
 def run_receive(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    changed = Store.of(config).receive(args.release, args.sha256, sys.stdin.buffer)
+    changed = Store.of(config).receive(args.release, args.sha256, sys.stdin.buffer, is_patch=args.patch)
     return {"release": args.release, "changed": changed}
+
+
+def run_stored(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
+    store = Store.of(config)
+    if store.has(args.release, args.sha256):
+        return {"complete": True, "segments": []}
+    return {"complete": False, "segments": list(index_segments(store.related(args.release)))}
 
 
 def run_unpack(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
@@ -162,6 +179,7 @@ def _start_with_companions(target: Instance, node: NodeConfig) -> None:
     An unchanged companion may already be serving traffic, so its files are not rewritten.
     """
     store, inventory = Store(node), InventoryPhp.read(node)
+    standby.end(target.together)
     php_packages.install([target], inventory)
     _start_instance(target, store, inventory)
     known = instance.list_names()
@@ -198,8 +216,16 @@ def run_warm(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
     target = instance.load(args.instance)
     for app in target.together:
         generated.fetch(app, Store.of(config))
-    run_command(["systemctl", "reload", *(app.unit for app in target.together)], START_SECONDS)
+    if units := [app.unit for app in target.together if not (args.is_return and web.refresh(app))]:
+        run_command(["systemctl", "reload", *units], START_SECONDS)
     return _warmed(target.name, web.warm(target))
+
+
+def run_clear_blocks(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+    target = instance.load(args.instance)
+    if not (target.code / magento.CONSOLE).is_file():
+        return {"cleared": False}
+    return hooks.evaluate_php(target, magento.CLEAR_BLOCKS, START_SECONDS)
 
 
 def run_visit(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
@@ -262,9 +288,15 @@ def run_retire(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
         raise AgentError(f"the active instance on this node is {instance.current()}, not {args.instance}")
     active = instance.load(args.instance).together
     stopped = [name for name in instance.list_names() if name not in {app.name for app in active}]
-    for name in stopped:
-        workers.stop(instance.load(name))
-        instance.stop(name)
+    standby.end()
+    previous = instance.load(args.standby).together if args.standby in stopped else ()
+    kept = [app for app in previous if app.name in stopped and instance.is_active(app.unit)]
+    for app in map(instance.load, stopped):
+        workers.stop(app)
+        if app not in kept:
+            instance.stop(app.name)
+    if kept:
+        standby.begin(kept)
     removed = releases.prune({app.release for app in active})
     surplus = pending_release.expired_instances(stopped)
     for name in stopped:
@@ -275,6 +307,10 @@ def run_retire(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
     store.prune()
     pending_release.finalize(instance.load(args.instance), store)
     return {"ended": stopped, "removed": removed}
+
+
+def run_end_standby(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+    return {"ended": standby.end()}
 
 
 def run_discard(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
@@ -317,6 +353,7 @@ def run_sync(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
     if changed or not {app.name for app in wanted.together} <= set(instance.list_names()):
         _start_with_companions(wanted, node)
     if instance.current() != wanted.name or not web.is_configured(wanted, node):
+        standby.end(wanted.together)
         web.serve(wanted, node)
         changed = True
     changed |= bool([worker for app in wanted.together for worker in workers.start(app)])
@@ -386,6 +423,8 @@ def _running_instances() -> list[Instance]:
 def run_reload(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     node = NodeConfig.from_mapping(config)
     inventory = InventoryPhp.read(node)
+    # It would keep the old settings.
+    standby.end()
     running = _running_instances()
     if not running:
         return {"reloaded": None}
@@ -405,6 +444,7 @@ def _reload_active(node: NodeConfig, inventory: InventoryPhp) -> None:
 
 
 def run_stop(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+    standby.end()
     instances = [instance.load(name) for name in instance.list_names()]
     running = [app for app in instances if instance.is_active(app.unit)]
     # Stop workers first: they can take minutes to exit.

@@ -65,6 +65,18 @@ Without ``blue_green``, a release returns 500 for every page once another releas
 upgraded a module (``ConfigChangeDetector``, ``DbStatusValidator``): during a hook, after a failed one or a rollback.
 """
 
+CLEAR_BLOCKS = r"""
+require 'app/bootstrap.php';
+$types = Magento\Framework\App\Cache\TypeListInterface::class;
+$answer = ['cleared' => interface_exists($types)];
+if ($answer['cleared']) {
+    $list = Magento\Framework\App\Bootstrap::create(BP, $_SERVER)->getObjectManager()->get($types);
+    $list->cleanType('block_html');
+    $list->cleanType('collections');
+}
+"""
+"""PHP program that clears cached blocks. Unlike ``cache:clean``, it does not purge the page cache."""
+
 
 def is_temporary_change(path: str, *, is_removal: bool, had_failed_deploy: bool) -> bool:
     """Return whether a hook's change to a file is temporary and must not be published.

@@ -16,6 +16,7 @@ from trivet.node.services.application import (
     sessions,
     settings,
     static,
+    static_trace,
 )
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.releases import RETAINED_RELEASES, Store
@@ -45,8 +46,9 @@ def run_deploy_hook(target: Instance, store: Store, seconds: float) -> None:
             continue
         upgrades = not forecast.is_upgraded(app)
         script = recipe.deploy(upgrade=upgrades, static=not has_static)
+        trace = static_trace.start(app) if static.applies(app) and not has_static else ""
         with stamp.renew(app) if upgrades else contextlib.nullcontext():
-            hooks.run_script(app, DEPLOY, script.text, seconds, {**overrides, **script.files})
+            hooks.run_script(app, DEPLOY, trace + script.text, seconds, {**overrides, **script.files})
         if static.applies(app):
             static.refresh_after_hook(app, seconds, overrides)
 

@@ -106,6 +106,14 @@ def only_builds(hook: str) -> bool:
     return hook_text.commands(hook) == [f"{magento.PROGRAM} {magento.BUILD}"] or ece_tools.only_builds(hook)
 
 
+def install_command(hook: str) -> str:
+    """Return the ``composer install`` with which a recipe's build hook starts; empty if there is none."""
+    first = next(iter(hook_text.commands(hook)), "")
+    if first == f"{magento.PROGRAM} {magento.BUILD}":
+        return " ".join(magento.COMPOSER_INSTALL)
+    return first if ece_tools.INSTALL.fullmatch(first) else ""
+
+
 def _scenario(instance: Instance) -> bytes:
     path = instance.code / ece_tools.SCENARIO
     return path.read_bytes() if path.is_file() else b""

@@ -23,16 +23,17 @@ from trivet.node.common.mounts import is_mounted
 from trivet.node.health import formats
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.desired_state import Thresholds
+from trivet.node.services.application import extract
+from trivet.node.services.application.archive_patch import apply_patch
 from trivet.node.services.application.instance import NAME as INSTANCE_NAME
 from trivet.node.services.application.instance import Instance, read_description
+from trivet.node.services.application.segments import BLOCK_BYTES, DamagedSegment, read_table
 from trivet.node.specs.application import HOME, RELEASES, STORE
 from trivet.node.specs.files import MOUNT
 
 NAME = re.compile(r"[a-z0-9][a-z0-9_-]{0,63}-[0-9a-f]{12}")
 RETAINED_RELEASES = 5
 """Number of inactive releases retained for rollback."""
-UNPACK_SECONDS = 900.0
-BLOCK = 1024 * 1024
 RECORD = "current.json"
 LOCK = ".lock"
 ABANDONED_SECONDS = 3600.0
@@ -68,25 +69,43 @@ class Store:
             raise AgentError(f"{release!r} is not a valid release name")
         return self.archives / f"{release}.tar.zst"
 
-    def receive(self, release: str, sha256: str, source: BinaryIO) -> bool:
-        """Store an archive and verify its checksum. Return False if it was already stored."""
+    def has(self, release: str, sha256: str) -> bool:
         self.ready()
-        path = self.archive(release)
-        if path.exists() and checksum(path) == sha256:
+        return self.archive(release).exists() and checksum(self.archive(release)) == sha256
+
+    def related(self, release: str) -> list[Path]:
+        """Return the archives of the same application's other releases."""
+        paths = sorted(self.archives.glob("*.tar.zst"))
+        others = (path for path in paths if release_of(path) != release)
+        return [path for path in others if application_of(release_of(path)) == application_of(release)]
+
+    def receive(self, release: str, sha256: str, source: BinaryIO, *, is_patch: bool = False) -> bool:
+        """Store an archive and verify its checksum. Return False if it was already stored.
+
+        Args:
+            is_patch: ``source`` lacks segments that the related archives have.
+        """
+        if self.has(release, sha256):
             return False
         self._remove_abandoned()
         # A killed runner may still be uploading the same archive, so each process uses its own file.
-        staged = path.with_name(f"{path.name}.{os.getpid()}.part")
+        path = self.archive(release)
+        staged, digest = path.with_name(f"{path.name}.{os.getpid()}.part"), hashlib.sha256()
+        blocks = apply_patch(source, self.related(release)) if is_patch else iter(lambda: source.read(BLOCK_BYTES), b"")
         try:
-            with staged.open("wb") as target:
-                shutil.copyfileobj(source, target, BLOCK)
+            with staged.open("wb", buffering=BLOCK_BYTES) as target:
+                for block in blocks:
+                    digest.update(block)
+                    target.write(block)
                 target.flush()
                 os.fsync(target.fileno())
-            if checksum(staged) != sha256:
+            if digest.hexdigest() != sha256:
                 raise AgentError(f"the archive of {release} is incomplete: checksum mismatch")
             staged.replace(path)
         except OSError as error:
             raise AgentError(f"cannot store the archive of {release} on {self.mount}: {error.strerror}") from error
+        except ValueError as error:
+            raise AgentError(f"cannot assemble the archive of {release}: {error}") from error
         finally:
             staged.unlink(missing_ok=True)
         return True
@@ -186,38 +205,34 @@ def unpack(store: Store, release: str, sha256: str) -> bool:
         return _make_readable(directory)
     if not archive.is_file():
         raise AgentError(f"the shared volume has no archive of {release}")
-    if checksum(archive) != sha256:
-        raise AgentError(f"the archive of {release} on the shared volume does not match the build's checksum")
     with (RELEASES.default / LOCK).open("w") as lock:
         # An unpack started by a killed runner may still be running.
         fcntl.flock(lock, fcntl.LOCK_EX)
-        return not directory.is_dir() and _extract(archive, release, directory)
+        return not directory.is_dir() and _extract(archive, sha256, release, directory)
 
 
 def _make_readable(directory: Path) -> bool:
     """Make a release that was unpacked under a restrictive umask world-readable. Return whether it changed."""
     if directory.stat().st_mode & WORLD_READABLE == WORLD_READABLE:
         return False
-    run_command(["chmod", "--recursive", "u=rwX,go=rX", str(directory / "app")], UNPACK_SECONDS)
+    run_command(["chmod", "--recursive", "u=rwX,go=rX", *map(str, directory.iterdir())], extract.TIMEOUT_SECONDS)
     directory.chmod(WORLD_READABLE)
     return True
 
 
-def _extract(archive: Path, release: str, directory: Path) -> bool:
+def _extract(archive: Path, sha256: str, release: str, directory: Path) -> bool:
     staged = RELEASES.default / f".{release}"
     shutil.rmtree(staged, ignore_errors=True)
     try:
         staged.mkdir()
-        argv = ["tar", "--extract", "--zstd", "--file", str(archive), "--directory", str(staged), "--no-same-owner"]
-        # Avoid --delay-directory-restore: it makes tar 1.35 quadratic in the number of directories.
-        run_command(["nice", "-n", "10", *argv, "--same-permissions"], UNPACK_SECONDS)
+        _extract_files(archive, sha256, release, staged)
         if not (staged / "app").is_dir():
             raise AgentError(f"the archive of {release} has no app directory")
         staged.chmod(WORLD_READABLE)
         # Without a sync, a power failure could leave a directory of empty files that counts as unpacked.
-        run_command(["sync", "--file-system", str(staged)], UNPACK_SECONDS)
+        run_command(["sync", "--file-system", str(staged)], extract.TIMEOUT_SECONDS)
         staged.rename(directory)
-    except AgentError as error:
+    except (AgentError, OSError) as error:
         space = available_space(RELEASES.default)
         if space["bytes"] and space["inodes"] != 0:
             raise
@@ -225,6 +240,21 @@ def _extract(archive: Path, release: str, directory: Path) -> bool:
     finally:
         shutil.rmtree(staged, ignore_errors=True)
     return True
+
+
+def _extract_files(archive: Path, sha256: str, release: str, staged: Path) -> None:
+    mismatch = f"the archive of {release} on the shared volume does not match the build's checksum"
+    table = read_table(archive)
+    if base := extract.closest_release(table, (RELEASES.default / name for name in list_names())):
+        try:
+            extract.extract_changes(archive, table, base, staged)
+        except DamagedSegment as error:
+            raise AgentError(f"{mismatch}: {error}") from error
+    elif checksum(archive) == sha256:
+        extract.extract_all(archive, staged)
+    else:
+        raise AgentError(mismatch)
+    extract.record_keys(table, staged)
 
 
 def create_mount_points(instance: Instance) -> None:

@@ -3,6 +3,9 @@
 
 The sources are the release's files and the stores, themes and locales in the database. A checksum of each is stored
 with the content. The hook may change the database, so that checksum is computed again afterwards.
+
+A class in ``app/code`` counts only if Magento loaded it for the content. Of the others, the names of plugin methods
+count, because they decide whether it is loaded.
 """
 
 from __future__ import annotations
@@ -12,13 +15,14 @@ import hashlib
 import json
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from pathlib import Path
+from typing import Any
 
 from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.health.formats import STATIC_SOURCES
-from trivet.node.services.application import generated, hooks, magento, recipes, settings, sql
+from trivet.node.services.application import generated, hooks, magento, recipes, settings, sql, static_trace
 from trivet.node.services.application.instance import Instance, Overrides, platform_variable
 from trivet.node.specs.application import BUILT
 from trivet.node.specs.magento import STATIC_BY_BUILD
@@ -27,6 +31,8 @@ SOURCES_FILE = ".made-of"
 BUILD_SPECIFIC_PATHS = frozenset({"generated", "var", f"{BUILT}/var", "vendor/composer", "vendor/autoload.php"})
 """These differ between two builds of the same files."""
 IRRELEVANT_FILES = re.compile(r"/((page_)?layout/.*\.xml|etc/db_schema[^/]*|Setup/Patch/.*\.php)$")
+OWN_CLASS = re.compile(r"app/code/.+/[A-Z]\w*\.php")
+PLUGIN_METHOD = re.compile(rb"function\s+&?((?:before|around|after)\w+)", re.IGNORECASE)
 TEMPLATE = re.compile(r"/templates/.*\.phtml$")
 MINIFIES_TEMPLATES = re.compile(r"^[^#\n]*SKIP_HTML_MINIFICATION(?!['\"]?\s*:\s*true\b)", re.MULTILINE)
 VARIABLE = re.compile(r"SCD|STATIC|LOCALE|MINIF|^CONFIG__|^MAGENTO_DC_")
@@ -59,7 +65,8 @@ def is_generated(instance: Instance) -> bool:
 def provide(instance: Instance, active: Instance, seconds: float, overrides: Overrides) -> str:
     """Reuse or regenerate an instance's static content. Return why it was regenerated, or an empty string."""
     (generated.directory_of(instance) / SOURCES_FILE).unlink(missing_ok=True)
-    previous, current = _read_sources(active), _current_sources(instance)
+    previous = _read_sources(active)
+    current = _current_sources(instance, previous.get("loaded"))
     if previous == current:
         generated.seed(instance, active, reset=True)
         _write_sources(instance, current)
@@ -69,8 +76,8 @@ def provide(instance: Instance, active: Instance, seconds: float, overrides: Ove
     copy = f"cp -R {BUILT}/{magento.SETTINGS_DIRECTORY}/. {magento.SETTINGS_DIRECTORY}/"
     hooks.run_script(instance, "deploy", copy, seconds, overrides)
     settings.rewrite_env_php(instance, active)
-    _generate(instance, seconds, overrides)
-    _write_sources(instance, current)
+    loaded = _generate(instance, seconds, overrides)
+    _write_sources(instance, {**current, **_file_sources(instance, loaded)})
     if not previous:
         return "the sources of the previous content are unknown"
     if previous["files"] != current["files"]:
@@ -83,24 +90,29 @@ def refresh_after_hook(instance: Instance, seconds: float, overrides: Overrides)
     if not (previous := _read_sources(instance)):
         # If this fails, the next deploy regenerates the content.
         with contextlib.suppress(AgentError):
-            _write_sources(instance, _current_sources(instance))
+            _write_sources(instance, _current_sources(instance, static_trace.finish(instance)))
     elif (stores := _stores_checksum(instance)) != previous["stores"]:
-        _generate(instance, seconds, overrides)
-        _write_sources(instance, {**previous, "stores": stores})
+        loaded = _generate(instance, seconds, overrides)
+        _write_sources(instance, {**_file_sources(instance, loaded), "stores": stores})
 
 
-def _generate(instance: Instance, seconds: float, overrides: Overrides) -> None:
+def _generate(instance: Instance, seconds: float, overrides: Overrides) -> list[str] | None:
+    """Generate the content, and return the project's files that this loaded, if they are known."""
     recipe = recipes.of(instance)
     assert recipe is not None, "static content is generated separately only with a recipe"
     script = recipe.static()
-    command = hooks.shell_line(["nice", hooks.SHELL, "-c", script.text])
+    command = hooks.shell_line(["nice", hooks.SHELL, "-c", static_trace.start(instance) + script.text])
     hooks.run_script(instance, "deploy", command, seconds, {**overrides, **script.files})
+    return static_trace.finish(instance)
 
 
-def files_checksum(code: Path) -> str:
+def files_checksum(code: Path, loaded: Collection[str] | None = None) -> str:
     """Return a checksum of all release files except those known not to affect static content.
 
-    No file is read: in a release, a file's mtime is derived from its content (``trivet.release.build.archive``).
+    Size and mtime stand for the content, from which a release derives the mtime (``trivet.release.build.archive``).
+
+    Args:
+        loaded: The files in ``app/code`` that Magento loaded for the content; None if they are unknown.
     """
     stages = code / ".magento.env.yaml"
     minifies = stages.is_file() and MINIFIES_TEMPLATES.search(stages.read_text(encoding="utf-8", errors="replace"))
@@ -113,11 +125,18 @@ def files_checksum(code: Path) -> str:
                 continue
             if entry.is_dir(follow_symlinks=False):
                 directories.append(f"{path}/")
+            elif loaded is not None and path not in loaded and _is_own_class(path, entry):
+                if methods := PLUGIN_METHOD.findall(Path(entry).read_bytes()):
+                    digest.update(os.fsencode(f"{path}\0") + b" ".join(sorted(methods)) + b"\0")
             elif "/web/" in path or not (IRRELEVANT_FILES.search(path) or (TEMPLATE.search(path) and not minifies)):
                 state = entry.stat(follow_symlinks=False)
                 target = Path(entry).readlink() if entry.is_symlink() else ""
                 digest.update(os.fsencode(f"{path}\0{state.st_size} {state.st_mtime_ns} {target}\0"))
     return digest.hexdigest()
+
+
+def _is_own_class(path: str, entry: os.DirEntry[str]) -> bool:
+    return OWN_CLASS.fullmatch(path) is not None and "/web/" not in path and not entry.is_symlink()
 
 
 def _stores_checksum(instance: Instance) -> str:
@@ -129,19 +148,26 @@ def _stores_checksum(instance: Instance) -> str:
     return hashlib.sha256(json.dumps(parts, sort_keys=True).encode()).hexdigest()
 
 
-def _current_sources(instance: Instance) -> dict[str, str]:
-    return {"files": files_checksum(instance.code), "stores": _stores_checksum(instance)}
+def _file_sources(instance: Instance, loaded: list[str] | None) -> dict[str, Any]:
+    if loaded is None:
+        return {"files": files_checksum(instance.code)}
+    return {"files": files_checksum(instance.code, set(loaded)), "loaded": loaded}
 
 
-def _read_sources(instance: Instance) -> dict[str, str]:
+def _current_sources(instance: Instance, loaded: list[str] | None) -> dict[str, Any]:
+    return {**_file_sources(instance, loaded), "stores": _stores_checksum(instance)}
+
+
+def _read_sources(instance: Instance) -> dict[str, Any]:
     try:
         sources = STATIC_SOURCES.checked(
             json.loads((generated.directory_of(instance) / SOURCES_FILE).read_text(encoding="utf-8"))
         )
-        return {"files": sources["files"], "stores": sources["stores"]}
+        loaded = {"loaded": sources["loaded"]} if "loaded" in sources else {}
+        return {"files": sources["files"], "stores": sources["stores"], **loaded}
     except (OSError, ValueError, KeyError):
         return {}
 
 
-def _write_sources(instance: Instance, sources: Mapping[str, str]) -> None:
+def _write_sources(instance: Instance, sources: Mapping[str, Any]) -> None:
     replace_file(generated.directory_of(instance) / SOURCES_FILE, json.dumps(sources), PRIVATE)

@@ -22,7 +22,7 @@ from trivet.node.common.wait import attempts, wait_until
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, http_get
 from trivet.node.health.http import Response, exchange
-from trivet.node.services.application.instance import CURRENT, Instance, is_active
+from trivet.node.services.application.instance import CURRENT, REFRESH_FILE, REFRESHED, Instance, is_active
 from trivet.node.specs.application import INSTANCES, SOCKETS
 from trivet.node.specs.web import NGINX_PORT, PHP_VERSION
 
@@ -38,6 +38,7 @@ REDIRECTS = 3
 """Maximum same-host redirects to follow. Magento redirects to HTTPS before it renders a page."""
 POLL_SECONDS = 0.05
 INSTANCE_PATH = "/trivet-instance"
+REFRESH_HOST = "refresh.trivet.invalid"
 LOCAL_ONLY = "if ($server_addr != 127.0.0.1) { return 404; }"
 
 
@@ -105,7 +106,7 @@ def _site_server(host: str, text: str, address: str, port: int) -> str:
 
 def candidate_server(instance: Instance) -> str:
     return f"""server {{
-    listen unix:{_candidate_socket(instance)};
+    listen unix:{candidate_socket(instance)};
     server_name _;
     absolute_redirect off;
     # A Unix socket has no client address, and applications reject requests without one.
@@ -113,10 +114,19 @@ def candidate_server(instance: Instance) -> str:
     real_ip_header X-Forwarded-For;
 {instance.nginx}
 }}
+server {{
+    listen unix:{candidate_socket(instance)};
+    server_name {REFRESH_HOST};
+    location / {{
+        fastcgi_param REQUEST_METHOD GET;
+        fastcgi_param SCRIPT_FILENAME {instance.directory / REFRESH_FILE};
+        fastcgi_pass unix:{SOCKETS.default / instance.name}.sock;
+    }}
+}}
 """
 
 
-def _candidate_socket(instance: Instance) -> Path:
+def candidate_socket(instance: Instance) -> Path:
     return SOCKETS.default / f"{instance.name}.candidate"
 
 
@@ -134,6 +144,13 @@ def remove_candidate() -> None:
             _reload()
 
 
+def refresh(instance: Instance) -> bool:
+    """Make a candidate read its mounts again, without the reload that would empty OPcache. Return whether it did."""
+    with contextlib.suppress(OSError, ValueError, NoAnswer):
+        return _get(candidate_socket(instance), "/", {"Host": REFRESH_HOST, "Connection": "close"}).body == REFRESHED
+    return False
+
+
 def warm(instance: Instance, redirects: int = REDIRECTS) -> list[PageResult]:
     """Request the health and warm-up pages of the candidate and its companions.
 
@@ -148,7 +165,7 @@ def warm(instance: Instance, redirects: int = REDIRECTS) -> list[PageResult]:
 
 
 def _warm_one(instance: Instance, redirects: int) -> list[PageResult]:
-    endpoint = _candidate_socket(instance)
+    endpoint = candidate_socket(instance)
     if not wait_until(lambda: _is_listening(endpoint), RELOAD_SECONDS, POLL_SECONDS):
         raise AgentError(f"timed out waiting for nginx to listen for {instance.name}")
     return _request_pages(instance, endpoint, redirects)

@@ -19,15 +19,18 @@ from trivet.node.common.wait import attempts
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline
 from trivet.node.health.http import OK, Response, exchange
+from trivet.node.services.application import instance
+from trivet.node.services.application.web import candidate_socket
 from trivet.node.services.cache import keys
 from trivet.node.services.cache.collect import collect
 from trivet.node.services.cache.relay import Relay
 from trivet.node.services.cache.settings import Settings
-from trivet.node.services.cache.warm import Page
-from trivet.node.specs.cache import PORT, PURGE_PORT
+from trivet.node.services.cache.warm import Page, warm
+from trivet.node.specs.cache import CANDIDATE_SOCKET, PORT, PURGE_PORT
 
 PAGE_SECONDS = 60.0
 CHECK_SECONDS = 5.0
+WARM_SECONDS = 10.0
 MIB = 1024 * 1024
 
 
@@ -38,6 +41,8 @@ def add_commands(subparsers: Subparsers) -> None:
     add_seconds(status, "--wait", "time to wait for it to start", default=0.0)
     purge = add_command(commands, "purge", run_purge, "purge pages on all nodes")
     purge.add_argument("key", nargs="+", help=f"a tag, or {keys.ALL}")
+    ahead = add_command(commands, "warm", run_warm, "cache a prepared instance's most requested pages", "instance")
+    add_seconds(ahead, "--seconds", "time limit", default=WARM_SECONDS)
     look = add_command(commands, "look", run_look, "show a guest page's cache state on this node", "url")
     look.add_argument("--fetch", action="store_true", help="request the page as a guest")
 
@@ -46,6 +51,19 @@ def run_relay(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     asyncio.run(Relay(NodeConfig.from_mapping(config), Settings.load()).serve())
     return {}
+
+
+def run_warm(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+    target, link = instance.load(args.instance), CANDIDATE_SOCKET.default
+    # The candidate's socket bypasses the servers that route a host to several applications.
+    if target.sites or target.beside:
+        return {"pages": 0}
+    link.unlink(missing_ok=True)
+    link.symlink_to(candidate_socket(target))
+    try:
+        return {"pages": asyncio.run(warm("127.0.0.1", Settings.load().warm_pages, target.name, args.seconds))}
+    finally:
+        link.unlink(missing_ok=True)
 
 
 def run_status(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import math
 import re
 import time
 from collections import Counter
@@ -56,23 +57,33 @@ def most_requested(log: str, count: int) -> list[Page]:
     return [Page(*line.split(" ", 2)) for line in popular]
 
 
-async def warm(address: str, count: int) -> None:
-    """Request the pages one at a time, idling half of the time so that customers come first even on a slow shop."""
+async def warm(address: str, count: int, candidate: str = "", seconds: float | None = None) -> int:
+    """Request the pages one at a time, and return how many succeeded.
+
+    Args:
+        candidate: Fetch them from this instance, which is not active yet.
+        seconds: Stop after this time. Without it, idle half of the time, so that customers come first.
+    """
     argv = ["varnishncsa", "-d", "-q", LOG_QUERY, "-F", "%{VCL_Log:page}x"]
     try:
         pages = most_requested((await asyncio.to_thread(run_command, argv, 30.0)).stdout, count)
     except (AgentError, ValueError) as error:
         logger.warning("cannot warm the cache: %s", error)
-        return
-    failures = 0
+        return 0
+    warmed = failures = 0
+    extra, deadline = {"X-Trivet-Candidate": candidate} if candidate else {}, time.monotonic() + (seconds or math.inf)
     for page in pages:
-        started = time.monotonic()
+        if (started := time.monotonic()) > deadline:
+            break
         try:
-            await wire.request(address, PORT.default, "GET", page.headers, target=page.target, seconds=PAGE_SECONDS)
+            headers, timeout = page.headers | extra, seconds or PAGE_SECONDS
+            await wire.request(address, PORT.default, "GET", headers, target=page.target, seconds=timeout)
+            warmed += 1
         except wire.FAILURES as error:
             if (failures := failures + 1) == MAX_FAILURES:
                 logger.warning("stopped warming after %d failures; last error: %r", failures, error)
-                return
-        await asyncio.sleep(time.monotonic() - started)
+                break
+        await asyncio.sleep(0 if seconds else time.monotonic() - started)
     if pages:
-        logger.info("warmed %d pages", len(pages) - failures)
+        logger.info("warmed %d pages", warmed)
+    return warmed

@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
+from trivet.node.common.standby import standby_units
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, QueryTimeout, http_get, unit_state
@@ -40,7 +41,8 @@ def php_fpm_state(units: Mapping[str, str]) -> str:
 
     After a PHP upgrade and during a deploy there are several units. A running one takes precedence.
     """
-    states = [state for unit, state in units.items() if PHP_FPM_UNIT.fullmatch(unit)]
+    ignored = standby_units()
+    states = [state for unit, state in units.items() if PHP_FPM_UNIT.fullmatch(unit) and unit not in ignored]
     return min(states, key=lambda state: state in ("inactive", "failed", "masked"), default="inactive")
 
 
