@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Measure the speed goals on a lab of three nodes with the demo shop, each beside a baseline from the same run.
 
-Needs root and an otherwise idle machine. All measurements take about 25 minutes on two cores.
+Needs root and an otherwise idle machine. All measurements take about 25 minutes on two cores. If TRIVET_MAGENTO names a
+Magento repository, a second lab measures pushes and uncached requests with a copy of it, in another 25 minutes.
 """
 
 from __future__ import annotations
@@ -10,77 +11,26 @@ import argparse
 import json
 import os
 import statistics
-import subprocess
 import sys
 import time
 from collections import defaultdict
 from collections.abc import Callable, Iterator
-from dataclasses import asdict, dataclass
-from typing import Any
+from dataclasses import asdict
+
+import magento
+from measuring import HEALTHY_SECONDS, Row, run, seconds, timed, wait_until_healthy
 
 from trivet import api
 from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.settings import ansible_environment
 from trivet.machines.lab import LabState
 from trivet.machines.remote import Nodes
-from trivet.node.common.wait import wait_until
 from trivet.paths import labs_directory, shop_directory
 from trivet.results import ResultKind, save_results
 
 DEFAULT_LAB = "speed"
 RATE = "20"
 IDLE_SECONDS = 60
-HEALTHY_SECONDS = 600
-GOOD_RATIO = 1.5
-"""A duration that misses its goal is accepted within this multiple of its baseline."""
-
-
-@dataclass(frozen=True)
-class Row:
-    what: str
-    value: float
-    goal: float
-    baseline: float | None = None
-    baseline_what: str = ""
-    unit: str = "s"
-    details: str = ""
-
-    def __str__(self) -> str:
-        ratio = self.value / self.baseline if self.baseline else None
-        is_close = ratio is not None and ratio <= GOOD_RATIO
-        result = "met" if self.value <= self.goal else "near the baseline" if is_close else "missed"
-        baseline = [f"{self.baseline:.2f} s: {self.baseline_what}", f"{ratio:.1f}"] if ratio else ["", ""]
-        cells = [self.what, f"{self.value:.2f} {self.unit}", f"{self.goal:g}", *baseline, result, self.details]
-        return f"| {' | '.join(cells)} |"
-
-
-def run(*command: object, **variables: str) -> str:
-    result = subprocess.run(
-        list(map(str, command)), stdin=subprocess.DEVNULL, capture_output=True, text=True, env=os.environ | variables
-    )
-    if result.returncode != 0:
-        sys.exit(f"error: {' '.join(map(str, command))} failed:\n{result.stdout[-4000:]}{result.stderr}")
-    return result.stdout
-
-
-def seconds(action: Callable[[], object], runs: int = 1) -> float:
-    """Return the median duration."""
-    durations = []
-    for _ in range(runs):
-        started = time.monotonic()
-        action()
-        durations.append(time.monotonic() - started)
-    return statistics.median(durations)
-
-
-def timed(*command: object, runs: int = 1, **variables: str) -> float:
-    return seconds(lambda: run(*command, **variables), runs)
-
-
-def wait_until_healthy(lab: LabState) -> None:
-    command = ["trivet", "status", lab.name, "--fresh"]
-    if not wait_until(lambda: subprocess.run(command, capture_output=True).returncode == 0, HEALTHY_SECONDS, 3):
-        sys.exit(f"error: {lab.name} is not healthy\n  next: trivet status {lab.name}")
 
 
 def boot(names: list[str]) -> None:
@@ -181,35 +131,49 @@ MEASUREMENTS: dict[str, Callable[[LabState], Iterator[Row]]] = {
 }
 
 
-def measure(name: str, chosen: list[str]) -> list[dict[str, Any]]:
-    if not (labs_directory() / name).is_dir():
-        print(f"creating lab {name}", file=sys.stderr)
-        run("trivet", "lab", "up", name, "--like", "production")
-        run("trivet", "converge", name)
-    lab, rows = LabState.load(name), []
-    print("| measurement | result | goal | baseline | ratio | goal is | details |\n" + "|---" * 7 + "|", flush=True)
-    for measurement in chosen:
-        wait_until_healthy(lab)
-        for row in MEASUREMENTS[measurement](lab):
-            print(row, flush=True)
-            rows.append(asdict(row))
-    return rows
+def create_lab(name: str) -> None:
+    run("trivet", "lab", "up", name, "--like", "production")
+    run("trivet", "converge", name)
+
+
+def measure(name: str, create: Callable[[str], None], chosen: list[str], *, keep: bool) -> Iterator[Row]:
+    if not chosen:
+        return
+    if (labs_directory() / name).is_dir() and not keep:
+        sys.exit(f"error: lab {name} exists: pass --lab {DEFAULT_LAB}, or remove it")
+    try:
+        if not (labs_directory() / name).is_dir():
+            print(f"creating lab {name}", file=sys.stderr)
+            create(name)
+        lab = LabState.load(name)
+        for measurement in chosen:
+            wait_until_healthy(lab)
+            for row in (MEASUREMENTS | magento.MEASUREMENTS)[measurement](lab):
+                print(row, flush=True)
+                yield row
+    finally:
+        if not keep:
+            run("trivet", "lab", "down", name, "--yes")
 
 
 def main() -> None:
+    known = [*MEASUREMENTS, *magento.MEASUREMENTS]
     parser = argparse.ArgumentParser(prog="benchmarks/run", description=__doc__)
-    parser.add_argument("names", nargs="*", metavar="MEASUREMENT", help=f"{', '.join(MEASUREMENTS)}; by default, all")
-    parser.add_argument("--lab", metavar="NAME", help="use this lab, create it if needed, and keep it")
+    parser.add_argument("names", nargs="*", metavar="MEASUREMENT", help=f"{', '.join(known)}; by default, all")
+    parser.add_argument("--lab", metavar="NAME", help="use the labs NAME and NAME-magento, create and keep them")
     args = parser.parse_args()
-    if unknown := [name for name in args.names if name not in MEASUREMENTS]:
-        parser.error(f"unknown measurement {unknown[0]!r}")
-    if not args.lab and (labs_directory() / DEFAULT_LAB).is_dir():
-        parser.error(f"lab {DEFAULT_LAB} exists: pass --lab {DEFAULT_LAB}, or remove it")
-    try:
-        save_results(ResultKind.SPEED, {"rows": measure(args.lab or DEFAULT_LAB, args.names or list(MEASUREMENTS))})
-    finally:
-        if not args.lab:
-            run("trivet", "lab", "down", DEFAULT_LAB, "--yes")
+    available = known if os.environ.get(magento.VARIABLE) else list(MEASUREMENTS)
+    for name in (name for name in args.names if name not in available):
+        parser.error(f"{name} needs {magento.VARIABLE}" if name in known else f"unknown measurement {name!r}")
+    chosen, lab, keep = args.names or available, args.lab or DEFAULT_LAB, bool(args.lab)
+    print("| measurement | result | goal | baseline | ratio | goal is | details |\n" + "|---" * 7 + "|", flush=True)
+    rows = [
+        *measure(lab, create_lab, [name for name in chosen if name in MEASUREMENTS], keep=keep),
+        *measure(
+            f"{lab}-magento", magento.create_lab, [name for name in chosen if name not in MEASUREMENTS], keep=keep
+        ),
+    ]
+    save_results(ResultKind.SPEED, {"rows": list(map(asdict, rows))})
 
 
 if __name__ == "__main__":
