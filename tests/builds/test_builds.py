@@ -355,7 +355,8 @@ def test_an_incremental_release_equals_a_full_build(tmp_path: Path, site: Site) 
     package = {"name": "acme/inner", "version": "1.0.0"}
     locked = {**package, "dist": {"type": "path", "url": "packages/inner"}, "transport-options": {"symlink": False}}
     files = {
-        "composer.json": PATH_PACKAGE,
+        # Debian 12's Composer would choose a random suffix.
+        "composer.json": json.dumps({**json.loads(PATH_PACKAGE), "config": {"autoloader-suffix": "Shop"}}),
         "composer.lock": json.dumps({"content-hash": "0" * 32, "packages": [locked], "packages-dev": []}),
         "packages/inner/composer.json": json.dumps(package),
         "packages/inner/patched.php": "installed",

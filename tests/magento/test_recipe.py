@@ -125,6 +125,14 @@ def test_a_template_change_runs_no_build_hook_upgrade_or_static_content(lab: Sho
     assert styles(lab).startswith("/* deploy */")
 
 
+def test_a_class_that_static_content_does_not_use_only_compiles(lab: ShopLab) -> None:
+    (lab.project / MODULE / "Price.php").write_text("<?php\n")
+    result, calls = recorded(lab, lab.deploy)
+    assert calls == [IMPORT] and "Reusing the Composer packages" in result.text
+    again = lab.deploy().event("done")
+    assert not again["changed"] and again.keys() == result.event("done").keys()
+
+
 def test_a_data_patch_runs_the_upgrade_once(lab: ShopLab) -> None:
     patch = lab.project / MODULE / "Setup/Patch/Data/AddPage.php"
     patch.parent.mkdir(parents=True)
