@@ -281,7 +281,7 @@ site.build(place / "project")
 def test_interrupted_build_leaves_nothing(
     tmp_path: Path, site: Site, builders: Callable[[], list[str]], sent: signal.Signals
 ) -> None:
-    project = write_project(tmp_path / "project", more="hooks: {build: 'sleep 1000'}\n")
+    project = write_project(tmp_path / "project", more="hooks: {build: 'while sleep 0.01; do touch left; done'}\n")
     root = Path(__file__).parents[2]
     program = PROGRAM.format(root=str(root), source=str(root / "src"), place=str(tmp_path))
     process = subprocess.Popen([sys.executable, "-c", program], stderr=subprocess.DEVNULL)
@@ -294,7 +294,7 @@ def test_interrupted_build_leaves_nothing(
     process.wait(30)
     assert bool(builders()) == (sent is signal.SIGKILL)
     write_project(project, more="hooks: {build: 'true'}\n")
-    site.build(project)
+    assert "app/left" not in members(site.build(project))
     assert builders() == [] and len(site.store.list()) == 1
     assert not list(site.store.directory.glob(".building-*"))
 

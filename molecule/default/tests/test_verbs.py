@@ -133,4 +133,6 @@ def test_logs_are_rotated_under_an_open_writer_and_old_files_expire(trivet: Comm
 
 def test_a_release_has_a_small_shared_memory_and_survives_an_oom_kill(trivet: Command, nodes: list[Host]) -> None:
     assert trivet("ssh", "--", "df", "--block-size=1M", "--output=size", "/dev/shm").split()[-1] == "256"
-    assert "OOMPolicy=continue" in nodes[0].check_output("systemctl show --property OOMPolicy 'trivet-app@*'")
+    assert "OOMPolicy=continue" in nodes[0].check_output(
+        "systemctl show --property OOMPolicy trivet-app@$(readlink /etc/trivet/application/current)"
+    )

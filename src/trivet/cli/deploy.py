@@ -67,7 +67,7 @@ def deploy(
         leave_data=leave_data,
         listener=log_listener(output, "log"),
     ) as prepared:
-        if plan or not prepared.plan.unchanged:
+        if plan or probe or not prepared.plan.unchanged:
             command.confirm(prepared.plan, _format_plan(prepared.plan))
         command.run(prepared.apply, show_times)
 

@@ -140,6 +140,7 @@ def test_composer_scripts_require_a_full_build_except_the_cloud_template(shop, s
         (f"{THEME}/theme.xml", b"x", False),
         ("composer.lock", b'{"packages": []}', True),
         ("patches/a.patch", b"x", True),
+        ("app/code/Acme/Gift/named-in-a-patches-file.patch", b"x", True),
         ("app/etc/di.xml", b"x", True),
     ],
 )

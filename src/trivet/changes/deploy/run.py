@@ -135,7 +135,7 @@ class DeployRun:
             ),
             DeployStep.WARM: self._warm,
             DeployStep.RECORD: lambda: self._steps.record(instance),
-            DeployStep.SWITCH: self._switch,
+            DeployStep.SWITCH: lambda: self._steps.switch(instance, at_once=bool(self.held)),
             DeployStep.RELEASE: self._release,
             DeployStep.POST_DEPLOY: self._post_deploy,
             DeployStep.RETIRE: lambda: self._steps.retire(instance, self._plan.before),
@@ -190,20 +190,11 @@ class DeployRun:
         if in_flight := self._steps.hold():
             raise in_flight_error(in_flight, self._plan.label)
 
-    @property
-    def _warms_page_cache(self) -> bool:
-        """Warming would prolong a hold. A rollback finds the earlier instance's pages still cached."""
-        return self._plan.kind == DEPLOY and not self.held
-
     def _warm(self) -> None:
         self._steps.warm(self._plan.instance, is_return=self._plan.kind == ROLLBACK)
-        if self._warms_page_cache:
+        # It would prolong a hold, and a rollback finds the earlier instance's pages still cached.
+        if self._plan.kind == DEPLOY and not self.held:
             self._steps.warm_page_cache(self._plan.instance)
-
-    def _switch(self) -> None:
-        self._steps.switch(self._plan.instance, at_once=bool(self.held))
-        if self._warms_page_cache:
-            self._steps.clear_blocks(self._plan.instance)
 
     def _release(self) -> None:
         self._steps.release()

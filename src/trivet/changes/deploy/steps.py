@@ -66,8 +66,6 @@ class DeploySteps:
         """The error for each node that became unreachable."""
         self.last_observation: Observation | None = None
         """The result of the last health check."""
-        # A resumed deploy must assume so.
-        self._has_rendered_pages = bool(environment.terms[CACHE_ENABLED])
 
     @property
     def present(self) -> list[Node]:
@@ -286,18 +284,12 @@ class DeploySteps:
         if not self._environment.terms[CACHE_ENABLED]:
             return
         responses = self._agents(self._proxies, "cache", "warm", instance, timeout=PREPARE_SECONDS)
-        self._has_rendered_pages = any(response["pages"] for response in responses.values())
-        for name, response in responses.items():
-            if response["pages"]:
-                self._log(name, f"cached {response['pages']} pages of the new release")
-
-    def clear_blocks(self, instance: str) -> None:
-        """Clear the blocks that warming has cached: a save before the switch cleared only the old release's."""
-        if self._has_rendered_pages:
-            argv = ("release", "clear-blocks", instance)
-            result = self._on_one(lambda node: self._nodes.run_agent(node, argv, CHECK_SECONDS))
-            if result and result.code != 0:
-                self._log(result.node, f"W: run `bin/magento cache:clean block_html`: {result.error or result.output}")
+        warmed = {name: response["pages"] for name, response in responses.items() if response["pages"]}
+        for name, pages in warmed.items():
+            self._log(name, f"cached {pages} pages of the new release")
+        if warmed:
+            # Until the switch, a save invalidates only the blocks of the old release.
+            self._run_agent(next(iter(warmed)), "release", "clear-blocks", instance, timeout=CHECK_SECONDS)
 
     def record(self, instance: str) -> None:
         """Record the instance as active, so that nodes use it when they return."""

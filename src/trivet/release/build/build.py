@@ -228,8 +228,7 @@ def _run_builder(job: _BuildJob, needs: BuilderSpec, cache: Path, workspace: Wor
         folders[steps.COMPILED] = steps.compiled_directory(workspace, job.sources.rest)
         if key := steps.packages_key(application, job.files, contents.blobs, job.inputs_hash):
             packages = steps.Packages(workspace, key, origins)
-    if not (has_packages := packages is not None and packages.restore()):
-        workspace.restore(origins)
+    workspace.app.mkdir(parents=True, exist_ok=True)
     with builder(
         needs.image,
         label=f"{settings.project}/{application.name}",
@@ -239,6 +238,9 @@ def _run_builder(job: _BuildJob, needs: BuilderSpec, cache: Path, workspace: Wor
         memory_mib=settings.memory_mib,
         progress=log.step,
     ) as container:
+        # Only now is the builder of a killed build gone, which could still write to the workspace.
+        if not (has_packages := packages is not None and packages.restore()):
+            workspace.restore(origins)
         work = BuildContext(container, application, settings, needs, contents, job.files, log)
         lfs_pointers = find_pointers(work.folder, contents.files)
         warn_about_pointers(work, lfs_pointers)

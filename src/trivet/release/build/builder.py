@@ -62,8 +62,9 @@ class Builder:
         run(["incus", "file", "push", "-q", "-p", *options, "-", f"{self.name}{path}"], stdin=text, own_session=True)
 
     def kill_processes(self) -> None:
-        """Kill all processes of the build user."""
-        run_unchecked(self._command(["pkill", "-KILL", "-u", str(USER_ID)], 0), own_session=True)
+        """Kill all processes of the build user, and wait for them. Unlike with ``pkill``, no fork can escape."""
+        self.check_output(["sh", "-c", "kill -KILL -1 2>/dev/null; true"])
+        self.check_output(["sh", "-c", f"while pgrep -u {USER_ID} >/dev/null; do sleep 0.05; done"], user=0)
 
     def _command(self, command: Iterable[str], user: int) -> list[str]:
         identity = ["--user", str(user), "--group", str(user), "--cwd", "/app"]

@@ -29,6 +29,7 @@ from trivet.release.project.application import Application
 
 OWN_CODE = re.compile(r"app/(code|design|i18n)/")
 """Composer reads these directories only for the autoloader, which the build hook generates again."""
+PATCHES = (".patch", ".diff")
 COMPILED = "/compiled"
 """Where the builder sees the result of the last compilation, if that had the same inputs."""
 PHP_WRAPPER = f"""#!/bin/sh
@@ -76,7 +77,7 @@ def packages_key(application: Application, folder: Path, blobs: Mapping[str, str
         return None
     if re.search(r"app/(code|design|i18n|\*)", references):
         return None
-    inputs = sorted((path, blob) for path, blob in blobs.items() if not OWN_CODE.match(path))
+    inputs = sorted((path, blob) for path, blob in blobs.items() if not OWN_CODE.match(path) or path.endswith(PATCHES))
     return hashlib.sha256(json.dumps([inputs_hash, inputs]).encode()).hexdigest()
 
 

@@ -79,7 +79,6 @@ class Workspace:
             while (path := path.rpartition("/")[0]) and path not in wanted:
                 wanted.add(path)
         try:
-            self.app.mkdir(parents=True, exist_ok=True)
             _reset_directory(self.app)
             for path in sorted(wanted - self._remove_others(files, wanted)):
                 (self.app / path).mkdir()

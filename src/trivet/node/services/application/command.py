@@ -223,7 +223,7 @@ def run_warm(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
 
 def run_clear_blocks(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     target = instance.load(args.instance)
-    if not (target.code / magento.CONSOLE).is_file():
+    if not all((target.code / name).is_file() for name in (magento.CONSOLE, magento.BOOTSTRAP)):
         return {"cleared": False}
     return hooks.evaluate_php(target, magento.CLEAR_BLOCKS, START_SECONDS)
 

@@ -45,11 +45,7 @@ def closest_release(table: Sequence[Segment], directories: Iterable[Path]) -> Pa
 
 
 def extract_changes(archive: Path, table: Sequence[Segment], base: Path, directory: Path) -> None:
-    """Give the same result as :func:`extract_all`, but link the files that ``base`` has instead of writing them.
-
-    Raises:
-        DamagedSegment: The archive is damaged.
-    """
+    """Give the same result as :func:`extract_all`, but link the files that ``base`` has instead of writing them."""
     shared = recorded_keys(base)
     directories: list[str] = []
     with archive.open("rb") as source, tempfile.NamedTemporaryFile(dir=directory) as changes:

@@ -11,7 +11,7 @@ MAINTENANCE_FLAG, DEPLOY_FAILED_FLAG = "var/.maintenance.flag", "var/.deploy_is_
 """While the first exists, Magento returns 503 for every page. The second makes the post-deploy hook do nothing."""
 SETTINGS_DIRECTORY = "app/etc"
 SETTINGS = "env.php"
-CONSOLE = "bin/magento"
+CONSOLE, BOOTSTRAP = "bin/magento", "app/bootstrap.php"
 DELETING_PREFIX = "DELETING_"
 """Name prefix of directories that ece-tools removes in the background (``File::backgroundClearDirectory``)."""
 

@@ -27,7 +27,7 @@ from trivet.node.services.application import extract
 from trivet.node.services.application.archive_patch import apply_patch
 from trivet.node.services.application.instance import NAME as INSTANCE_NAME
 from trivet.node.services.application.instance import Instance, read_description
-from trivet.node.services.application.segments import BLOCK_BYTES, DamagedSegment, read_table
+from trivet.node.services.application.segments import BLOCK_BYTES, read_table
 from trivet.node.specs.application import HOME, RELEASES, STORE
 from trivet.node.specs.files import MOUNT
 
@@ -205,10 +205,12 @@ def unpack(store: Store, release: str, sha256: str) -> bool:
         return _make_readable(directory)
     if not archive.is_file():
         raise AgentError(f"the shared volume has no archive of {release}")
+    if checksum(archive) != sha256:
+        raise AgentError(f"the archive of {release} on the shared volume does not match the build's checksum")
     with (RELEASES.default / LOCK).open("w") as lock:
         # An unpack started by a killed runner may still be running.
         fcntl.flock(lock, fcntl.LOCK_EX)
-        return not directory.is_dir() and _extract(archive, sha256, release, directory)
+        return not directory.is_dir() and _extract(archive, release, directory)
 
 
 def _make_readable(directory: Path) -> bool:
@@ -220,12 +222,12 @@ def _make_readable(directory: Path) -> bool:
     return True
 
 
-def _extract(archive: Path, sha256: str, release: str, directory: Path) -> bool:
+def _extract(archive: Path, release: str, directory: Path) -> bool:
     staged = RELEASES.default / f".{release}"
     shutil.rmtree(staged, ignore_errors=True)
     try:
         staged.mkdir()
-        _extract_files(archive, sha256, release, staged)
+        _extract_files(archive, staged)
         if not (staged / "app").is_dir():
             raise AgentError(f"the archive of {release} has no app directory")
         staged.chmod(WORLD_READABLE)
@@ -242,18 +244,12 @@ def _extract(archive: Path, sha256: str, release: str, directory: Path) -> bool:
     return True
 
 
-def _extract_files(archive: Path, sha256: str, release: str, staged: Path) -> None:
-    mismatch = f"the archive of {release} on the shared volume does not match the build's checksum"
+def _extract_files(archive: Path, staged: Path) -> None:
     table = read_table(archive)
     if base := extract.closest_release(table, (RELEASES.default / name for name in list_names())):
-        try:
-            extract.extract_changes(archive, table, base, staged)
-        except DamagedSegment as error:
-            raise AgentError(f"{mismatch}: {error}") from error
-    elif checksum(archive) == sha256:
-        extract.extract_all(archive, staged)
+        extract.extract_changes(archive, table, base, staged)
     else:
-        raise AgentError(mismatch)
+        extract.extract_all(archive, staged)
     extract.record_keys(table, staged)
 
 
