@@ -29,9 +29,9 @@ if (isset($_GET['opcache'])) {
 @pytest.fixture(scope="module")
 def environment(lab: LabState, shop: Path) -> Environment:
     """The lab, with a release of several segments."""
-    (shop / "data").mkdir()
+    (shop / "filler").mkdir()
     for number in range(FILES):
-        (shop / "data" / str(number)).write_text(str(number))
+        (shop / "filler" / str(number)).write_text(str(number))
     edit(shop / "pub/health_check.php", "declare(strict_types=1);", f"declare(strict_types=1);{OPCACHE}")
     environment = Environment.load(lab.name)
     environment.deploy(shop, listener=print)
@@ -62,12 +62,12 @@ def test_only_changes_are_shipped_and_a_rollback_compiles_nothing(
     write_setting(1)
     before = [opcache(node) for node in nodes]
     assert {setting for _, setting in before} == {1}
-    (shop / "data/7").write_text("changed")
+    (shop / "filler/7").write_text("changed")
     messages: list[str] = []
     done = environment.deploy(shop, listener=lambda event: messages.append(getattr(event, "text", "")))
     assert any("the rest is unchanged" in message for message in messages), messages
     for node in nodes:
-        data = f"/srv/releases/{done.plan.release}/app/data"
+        data = f"/srv/releases/{done.plan.release}/app/filler"
         assert node.file(f"{data}/7").content_string == "changed"
         assert 0 < int(node.check_output(f"find {data} -type f -links 1 | wc -l")) < FILES / 2
     write_setting(2)
@@ -76,6 +76,7 @@ def test_only_changes_are_shipped_and_a_rollback_compiles_nothing(
     assert environment.plan_deploy(shop).steps
 
 
+@pytest.mark.usefixtures("environment")
 def test_the_previous_release_stops_when_its_timer_elapses(nodes: list[Host]) -> None:
     for node in nodes:
         (unit,) = node.file(str(standby.FILE)).content_string.split()
