@@ -22,6 +22,7 @@ from trivet.containers.machine import install_packages
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import Lab, LabState
 from trivet.machines.remote import Nodes
+from trivet.node.specs.application import RELEASES
 from trivet.node.specs.magento import CONFIG_FILE
 from trivet.operations.project_lab import build_variables, lab_inventory
 from trivet.operations.projects import inventory_settings
@@ -115,9 +116,14 @@ def push_change(lab: LabState, path: str, source: str) -> Log:
 
 
 def measure_push(lab: LabState) -> Iterator[Row]:
+    """Measure the steady state, in which the nodes have an expired release to update."""
+    first = []
+    while ".spare." not in run("incus", "exec", lab.nodes[0].name, "--", "ls", "-A", RELEASES.default):
+        first.append(push_change(lab, TEMPLATE, TEMPLATE_SOURCE)[-1][0])
     durations = [push_change(lab, TEMPLATE, TEMPLATE_SOURCE)[-1][0] for _ in range(TEMPLATE_RUNS)]
     baseline = (_rsync_seconds(lab), "`rsync` of that change to three nodes")
     details = ", ".join(f"{value:.0f}" for value in durations)
+    details += f"; {statistics.median(first):.0f} s in a new environment" if first else ""
     yield Row("push of a changed template", statistics.median(durations), 45, *baseline, details=details)
     log = push_change(lab, CLASS, CLASS_SOURCE)
     start, end = (next(at for at, line in log if pattern.search(line)) for pattern in (COMPILE_STARTS, COMPILE_ENDS))

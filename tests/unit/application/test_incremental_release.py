@@ -21,7 +21,7 @@ from trivet.release.build.archive import walk
 PATHS = st.lists(st.sampled_from(["a", "b", "a.b", "ü \udcff\n", "n" * 120]), min_size=1, max_size=3).map("/".join)
 TREES = st.dictionaries(PATHS, st.sampled_from([b"", b"one", b"two", b"\0" * 1024, "run", "link", "empty"]))
 SHOP = {f"vendor/{folder}/{number}": b"%d" % number for folder in "abcd" for number in range(10)}
-OLD, NEW = (f"shop-{digit * 12}" for digit in "01")
+OLD, NEW, EXPIRED = (f"shop-{digit * 12}" for digit in "012")
 
 
 @pytest.fixture(autouse=True)
@@ -61,6 +61,7 @@ class Node:
         self.store.mount = self.store.archives = folder
         monkeypatch.setattr(self.store, "ready", lambda: None)
         monkeypatch.setattr(releases, "RELEASES", type("Place", (), {"default": folder / "releases"}))
+        monkeypatch.setattr(releases, "RETAINED_RELEASES", 0)
         monkeypatch.setattr(releases, "run_command", lambda *_: None)
 
     def ship(self, name, tree):
@@ -75,6 +76,13 @@ class Node:
     def unpack(self, name):
         releases.unpack(self.store, name, releases.checksum(self.folder / f"{name}.built"))
         return self.folder / "releases" / name / "app"
+
+    def expire(self, tree):
+        """Unpack a release and prune it. Return its code, which is now the spare."""
+        self.ship(EXPIRED, tree)
+        self.unpack(EXPIRED)
+        assert releases.prune([OLD]) == [EXPIRED] and releases.list_names() == [OLD]
+        return self.folder / "releases/.spare.shop/app"
 
     def full(self, name):
         archive, folder = self.folder / "full.zst", self.folder / "full"
@@ -92,12 +100,14 @@ def node(tmp_path, monkeypatch):
     return node
 
 
-@settings(max_examples=15, suppress_health_check=[HealthCheck.function_scoped_fixture], deadline=None)
-@given(TREES, TREES, TREES)
-def test_an_incremental_release_equals_a_full_one(tmp_path_factory, monkeypatch, common, old, new):
+@settings(max_examples=25, suppress_health_check=[HealthCheck.function_scoped_fixture], deadline=None)
+@given(TREES, TREES, TREES, st.none() | TREES)
+def test_an_incremental_release_equals_a_full_one(tmp_path_factory, monkeypatch, common, old, new, expired):
     node = Node(tmp_path_factory.mktemp("node"), monkeypatch)
     node.ship(OLD, common | old)
     before = snapshot(earlier := node.unpack(OLD))
+    if expired is not None:
+        node.expire(common | expired)
     node.ship(NEW, common | new)
     assert (node.store.archive(NEW).read_bytes(), snapshot(node.unpack(NEW))) == node.full(NEW)
     assert snapshot(earlier) == before
@@ -122,13 +132,23 @@ def test_only_the_changed_segment_is_compressed_sent_and_written(node, monkeypat
         lambda path: path.write_text("x"),
         lambda path: path.chmod(0o600),
         Path.unlink,
+        lambda path: path.with_name("added").mkdir(),
+        lambda path: path.parent.chmod(0o700),
         lambda path: shutil.rmtree(path.parent),
     ],
 )
-def test_an_edit_of_the_earlier_release_does_not_reach_the_next(node, damage):
-    damage(node.unpack(OLD) / "vendor/c/3")
+@pytest.mark.parametrize("in_spare", [False, True])
+def test_an_edit_of_an_earlier_release_does_not_reach_the_next(node, damage, in_spare):
+    damage((node.expire(SHOP) if in_spare else node.unpack(OLD)) / "vendor/c/3")
     node.ship(NEW, SHOP | {"new": b""})
     assert snapshot(node.unpack(NEW)) == node.full(NEW)[1]
+
+
+def test_an_expired_release_becomes_the_next_one(node):
+    directory = (node.expire(SHOP | {"gone/file": b""}) / "vendor/d").stat()
+    node.ship(NEW, SHOP | {"new": b""})
+    assert snapshot(code := node.unpack(NEW)) == node.full(NEW)[1]
+    assert (code / "vendor/d").stat()[:2] == directory[:2] and not (node.folder / "releases/.spare.shop").exists()
 
 
 def corrupt(archive, segment):

@@ -1,19 +1,20 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Extract a release archive, with hard links to an earlier release for the segments that both have."""
+"""Extract a release archive, reusing the files of earlier releases for the segments that they share with it."""
 
 from __future__ import annotations
 
 import os
+import shutil
 import stat
 import tempfile
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.command import run_command
 from trivet.node.services.application import segments
-from trivet.node.services.application.segments import BASE_MTIME, Member, Segment
+from trivet.node.services.application.segments import Member, Segment
 
 TIMEOUT_SECONDS = 900.0
 KEYS_FILE = "segments"
@@ -45,34 +46,64 @@ def closest_release(table: Sequence[Segment], directories: Iterable[Path]) -> Pa
 
 
 def extract_changes(archive: Path, table: Sequence[Segment], base: Path, directory: Path) -> None:
-    """Give the same result as :func:`extract_all`, but link the files that ``base`` has instead of writing them."""
-    shared = recorded_keys(base)
-    directories: list[str] = []
-    with archive.open("rb") as source, tempfile.NamedTemporaryFile(dir=directory) as changes:
-        for segment in table:
-            members = segments.read_members(source, segment)
-            for member in members:
-                if stat.S_ISDIR(member.mode):
-                    directories.append(path := f"{directory}/{member.name}")
-                    os.mkdir(path)  # noqa: PTH102 (pathlib doubles the time of this loop)
-            if not (members and segment.key in shared and _link(members, base, directory)):
+    """Give the same result as :func:`extract_all`, but link the files that ``base`` has instead of writing them.
+
+    Args:
+        directory: Empty, or an unused release. Its files and directories stay if the archive has them too.
+    """
+    shared, own = recorded_keys(base), recorded_keys(directory)
+    with archive.open("rb") as source, tempfile.NamedTemporaryFile(dir=directory.parent) as changes:
+        manifests = [(segment, segments.read_members(source, segment)) for segment in table]
+        directories = [item for _, members in manifests for item in members if stat.S_ISDIR(item.mode)]
+        reusable = (item for segment, members in manifests if segment.key in own for item in members)
+        present = _remove_others(directory, {item.name: item for item in (*directories, *reusable)})
+        for item in directories:
+            if item.name not in present:
+                os.mkdir(f"{directory}/{item.name}")  # noqa: PTH102 (pathlib doubles the time of these loops)
+        for segment, members in manifests:
+            missing = [item for item in members if item.name not in present and not stat.S_ISDIR(item.mode)]
+            # The segment without members ends the tar stream.
+            if not members or (missing and not (segment.key in shared and _link(missing, base, directory))):
                 segments.copy_segments(source, [segment], changes)
         changes.flush()
         extract_all(Path(changes.name), directory)
-    for path in directories:
-        os.chmod(path, 0o755)  # noqa: PTH101
-        os.utime(path, (BASE_MTIME, BASE_MTIME))
+    for item in directories:
+        if not _matches(item, os.lstat(path := f"{directory}/{item.name}")):
+            os.chmod(path, stat.S_IMODE(item.mode))  # noqa: PTH101
+            os.utime(path, (item.mtime, item.mtime))
 
 
-def _link(members: Collection[Member], base: Path, directory: Path) -> bool:
-    """Link a segment's files. Return False if one was edited or removed in ``base``; tar then replaces the links."""
+def _matches(member: Member, status: os.stat_result) -> bool:
+    """Detect an edit on this node. The mtime of a file is derived from its content."""
+    size = status.st_size if stat.S_ISREG(status.st_mode) else 0
+    return (status.st_mode, size, status.st_mtime) == (member.mode, member.size, member.mtime)
+
+
+def _remove_others(directory: Path, wanted: Mapping[str, Member]) -> set[str]:
+    """Remove everything but the wanted directories and the intact wanted files. Return what remains."""
+    present, pending = set(), [""]
+    while pending:
+        prefix = pending.pop()
+        for entry in list(os.scandir(f"{directory}/{prefix}")):
+            member = wanted.get(name := prefix + entry.name)
+            if not entry.is_dir(follow_symlinks=False):
+                if member and _matches(member, entry.stat(follow_symlinks=False)):
+                    present.add(name)
+                else:
+                    Path(entry).unlink()
+            elif member and stat.S_ISDIR(member.mode):
+                present.add(name)
+                pending.append(f"{name}/")
+            else:
+                shutil.rmtree(entry)
+    return present
+
+
+def _link(members: Iterable[Member], base: Path, directory: Path) -> bool:
+    """Link files. Return False if one was edited or removed in ``base``; tar then replaces the links."""
     try:
         for member in members:
-            if stat.S_ISDIR(member.mode):
-                continue
-            status = os.lstat(source := f"{base}/{member.name}")
-            size = status.st_size if stat.S_ISREG(status.st_mode) else 0
-            if (status.st_mode, size, status.st_mtime) != (member.mode, member.size, member.mtime):
+            if not _matches(member, os.lstat(source := f"{base}/{member.name}")):
                 return False
             os.link(source, f"{directory}/{member.name}", follow_symlinks=False)
     except OSError:

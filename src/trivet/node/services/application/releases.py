@@ -226,8 +226,7 @@ def _extract(archive: Path, release: str, directory: Path) -> bool:
     staged = RELEASES.default / f".{release}"
     shutil.rmtree(staged, ignore_errors=True)
     try:
-        staged.mkdir()
-        _extract_files(archive, staged)
+        _extract_files(archive, staged, _spare_of(release))
         if not (staged / "app").is_dir():
             raise AgentError(f"the archive of {release} has no app directory")
         staged.chmod(WORLD_READABLE)
@@ -244,9 +243,13 @@ def _extract(archive: Path, release: str, directory: Path) -> bool:
     return True
 
 
-def _extract_files(archive: Path, staged: Path) -> None:
+def _extract_files(archive: Path, staged: Path, spare: Path) -> None:
     table = read_table(archive)
-    if base := extract.closest_release(table, (RELEASES.default / name for name in list_names())):
+    base = extract.closest_release(table, (RELEASES.default / name for name in list_names()))
+    if base and spare.is_dir():
+        spare.rename(staged)
+    staged.mkdir(exist_ok=True)
+    if base:
         extract.extract_changes(archive, table, base, staged)
     else:
         extract.extract_all(archive, staged)
@@ -258,9 +261,18 @@ def create_mount_points(instance: Instance) -> None:
         (instance.code / Path(mount.target).relative_to(HOME)).mkdir(mode=0o755, parents=True, exist_ok=True)
 
 
+def _spare_of(release: str) -> Path:
+    """Return where an expired release waits to be updated into the next one, which saves creating every directory."""
+    return RELEASES.default / f".spare.{application_of(release)}"
+
+
 def prune(in_use: Collection[str]) -> list[str]:
     removed = expired_releases([name for name in list_names() if name not in in_use])
     for name in removed:
+        if extract.recorded_keys(RELEASES.default / name):
+            # Fails if there is a spare already.
+            with suppress(OSError):
+                (RELEASES.default / name).rename(_spare_of(name))
         shutil.rmtree(RELEASES.default / name, ignore_errors=True)
     _remove_partial_releases()
     return removed
