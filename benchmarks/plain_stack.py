@@ -59,7 +59,9 @@ def plain_stack(app: instance.Instance) -> Iterator[None]:
         local = {item.target: f"{DIRECTORY}/{number}" for number, item in enumerate(app.mounts) if item.shared}
         for mount in (item for item in app.mounts if item.shared):
             run("cp", "--archive", mount.source, local[mount.target])
-        primaries = {server.backend: server.address for server in servers(Deadline(5)) if server.up and server.weight}
+        # The servers on 127.0.0.1 are the agent's hold ports.
+        direct = (server for server in servers(Deadline(5)) if server.up and not server.address.startswith("127."))
+        primaries = {server.backend: server.address for server in direct}
         services = (
             f"127.0.0.1:{database.PORT.default}",
             *(primaries[f"redis_{name}_primary"] for name in ("cache", "session")),
