@@ -121,11 +121,12 @@ def measure_push(lab: LabState) -> Iterator[Row]:
     while ".spare." not in run("incus", "exec", lab.nodes[0].name, "--", "ls", "-A", RELEASES.default):
         first.append(push_change(lab, TEMPLATE, TEMPLATE_SOURCE)[-1][0])
     durations = [push_change(lab, TEMPLATE, TEMPLATE_SOURCE)[-1][0] for _ in range(TEMPLATE_RUNS)]
+    log = push_change(lab, CLASS, CLASS_SOURCE)
+    # Last, because its copies evict the releases from the page cache.
     baseline = (_rsync_seconds(lab), "`rsync` of that change to three nodes")
     details = ", ".join(f"{value:.0f}" for value in durations)
     details += f"; {statistics.median(first):.0f} s in a new environment" if first else ""
     yield Row("push of a changed template", statistics.median(durations), 45, *baseline, details=details)
-    log = push_change(lab, CLASS, CLASS_SOURCE)
     start, end = (next(at for at, line in log if pattern.search(line)) for pattern in (COMPILE_STARTS, COMPILE_ENDS))
     yield Row("push of a changed PHP class", log[-1][0], round(end - start + 45), end - start, "`setup:di:compile`")
 
