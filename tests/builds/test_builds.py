@@ -412,3 +412,10 @@ def test_a_new_secret_is_found_in_an_unchanged_file(tmp_path: Path, site: Site) 
     site.build(project)
     with pytest.raises(BuildError, match="/app/config contains the value of a secret"):
         site.build(project, replace(site.settings, secrets={"KEY": "very-secret-key"}))
+
+
+def test_a_build_recovers_from_a_directory_that_is_too_deep(tmp_path: Path, site: Site) -> None:
+    hook = "hooks: {build: 'mkdir -p $(yes d/ | head -n 2500 | tr -d [:space:])'}\n"
+    with pytest.raises(BuildError, match="File name too long"):
+        site.build(write_project(tmp_path / "project", more=hook))
+    assert "app/d" not in members(site.build(write_project(tmp_path / "project")))

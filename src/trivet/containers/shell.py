@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import os
 import shlex
+import shutil
 import signal
 import subprocess
 from collections.abc import Iterator, Sequence
@@ -73,8 +74,12 @@ def succeeds(command: Sequence[str], *, timeout: float = 120.0, own_session: boo
 
 
 def remove_directory(path: Path) -> None:
-    """Remove a directory if it exists. Unlike ``shutil.rmtree``, this works at any depth."""
-    run(["rm", "--recursive", "--force", "--one-file-system", "--", str(path)], timeout=900.0)
+    """Remove a directory of any depth, if it exists."""
+    try:
+        shutil.rmtree(path)
+    except (RecursionError, OSError):
+        if os.path.lexists(path):
+            run(["rm", "--recursive", "--force", "--", str(path)], timeout=900.0)
 
 
 @contextmanager

@@ -249,8 +249,6 @@ class Incus:
             return self._programs(command, stdin, {}, "container")
         if "trivet-agent application" in line:
             return self._programs.shell(command[-1], stdin, "container")
-        if line.startswith("tar --create"):
-            return ["tar", "--create", "--transform=s/^./app/", f"--directory={self._programs.root}/work/project", "."]
         if command[0] == "python3" and command[-1] in ("database", "files", "page"):
             return {"seconds": 1.5, "problems": [], "page": "200"}
         if " du " in f" {line}":

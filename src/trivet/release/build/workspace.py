@@ -167,5 +167,5 @@ def copy_file(source: str, target: str) -> str:
             for block in read_file(source):
                 digest.update(block)
                 stream.write(block)
-    os.lchown(target, USER_ID, USER_ID)
+    os.chown(target, USER_ID, USER_ID, follow_symlinks=False)
     return f"{mode:o} {digest.hexdigest()} {status.st_size}"
