@@ -81,7 +81,7 @@ class DeploySteps:
         """Return whether the volume now has the archive. A damaged earlier archive prevents that."""
         query = ("release", "stored", release, "--sha256", sha256)
         result = self._on_one(lambda node: self._nodes.run_agent(node, query, UPLOAD_SECONDS))
-        if result is None or result.code != 0:
+        if result is None:
             return False
         if (stored := parse_or_halt(self._nodes, result, query))["complete"]:
             return True
@@ -91,7 +91,10 @@ class DeploySteps:
                 return False
             patch.flush()
             result = self._on_one(lambda node: self._nodes.send(node, argv, Path(patch.name), UPLOAD_SECONDS))
-            if result is None or result.code != 0:
+            if result is None:
+                return False
+            if result.code != 0:
+                self._log(result.node, f"W: uploading the whole archive instead: {result.error or result.output}")
                 return False
             self._log(result.node, f"uploaded {patch.tell()} of {archive.stat().st_size} bytes; the rest is unchanged")
         return True
