@@ -22,6 +22,7 @@ from trivet.containers.machine import install_packages
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import Lab, LabState
 from trivet.machines.remote import Nodes
+from trivet.node.services.application.releases import RETAINED_RELEASES
 from trivet.node.specs.application import RELEASES
 from trivet.node.specs.magento import CONFIG_FILE
 from trivet.operations.project_lab import build_variables, lab_inventory
@@ -119,6 +120,8 @@ def measure_push(lab: LabState) -> Iterator[Row]:
     """Measure the steady state, in which the nodes have an expired release to update."""
     first = []
     while ".spare." not in run("incus", "exec", lab.nodes[0].name, "--", "ls", "-A", RELEASES.default):
+        if len(first) > RETAINED_RELEASES + 1:
+            sys.exit(f"error: {lab.nodes[0].name} keeps no expired release in {RELEASES.default}")
         first.append(push_change(lab, TEMPLATE, TEMPLATE_SOURCE)[-1][0])
     durations = [push_change(lab, TEMPLATE, TEMPLATE_SOURCE)[-1][0] for _ in range(TEMPLATE_RUNS)]
     log = push_change(lab, CLASS, CLASS_SOURCE)
