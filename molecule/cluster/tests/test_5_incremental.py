@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
@@ -38,6 +39,19 @@ def environment(lab: LabState, shop: Path) -> Environment:
     return environment
 
 
+@pytest.fixture
+def write_setting(nodes: list[Host]) -> Iterator[Callable[[int], None]]:
+    """A function that writes a script into a mount. The script is removed after the test."""
+    path = "/srv/shared/var/setting.php"
+
+    def write(value: int) -> None:
+        # OPcache does not store a file that is younger than two seconds.
+        nodes[0].check_output(f"echo '<?php return {value};' >{path}; touch --date='1 hour ago' {path}")
+
+    yield write
+    nodes[0].check_output("rm --force %s", path)
+
+
 def opcache(node: Host) -> list[object]:
     """Return when OPcache started, and the value of a script in a mount."""
     return json.loads(node.check_output("curl -sf 'http://127.0.0.1:8080/health_check.php?opcache'"))
@@ -52,13 +66,8 @@ def test_an_unchanged_project_is_not_deployed(environment: Environment, shop: Pa
 
 
 def test_only_changes_are_shipped_and_a_rollback_compiles_nothing(
-    environment: Environment, shop: Path, nodes: list[Host]
+    environment: Environment, shop: Path, nodes: list[Host], write_setting: Callable[[int], None]
 ) -> None:
-    def write_setting(value: int) -> None:
-        # OPcache does not store a file that is younger than two seconds.
-        path = "/srv/shared/var/setting.php"
-        nodes[0].check_output(f"echo '<?php return {value};' >{path}; touch --date='1 hour ago' {path}")
-
     write_setting(1)
     before = [opcache(node) for node in nodes]
     assert {setting for _, setting in before} == {1}
