@@ -149,6 +149,29 @@ def test_a_redeploy_runs_no_upgrade_and_keeps_key_and_installation_date(lab: Sho
     assert after | {"cache": None} == before | {"cache": None}
 
 
+def test_the_used_classes_are_preloaded_also_after_a_boot(lab: ShopLab) -> None:
+    assert page(lab)["preloaded"]
+    on(lab.state.nodes[0].name, "trivet-agent release stop && trivet-agent release sync")
+    assert page(lab)["preloaded"]
+
+
+def test_a_release_that_fails_with_preloading_runs_without_it(lab: ShopLab) -> None:
+    index = lab.project / "pub/index.php"
+    original = index.read_text()
+    edit(index, "$shop = new", "$preloaded && exit;\n$shop = new")
+    assert "OPcache preloading is off for this release: / failed with it" in lab.deploy().text
+    assert not page(lab)["preloaded"]
+    index.write_text(original)
+    lab.deploy()
+    assert page(lab)["preloaded"]
+
+
+def test_a_php_setting_turns_preloading_off(lab: ShopLab) -> None:
+    (lab.project / "php.ini").write_text("opcache.preload =\n")
+    lab.deploy()
+    assert not page(lab)["preloaded"]
+
+
 def test_the_cron_runs(lab: ShopLab) -> None:
     wait_for(lambda: "cron:run" in page(lab)["calls"], 150, "cron:run")
 

@@ -16,12 +16,14 @@ from trivet.changes.deploy.database import Account, derive_password, user_name
 from trivet.changes.deploy.plan import DataLocations
 from trivet.errors import InputError
 from trivet.model import Environment
+from trivet.node.services.application import preload
 from trivet.node.services.application.instance import Instance, Mount
 from trivet.node.services.application.schedule import Cron
 from trivet.node.specs import application as contract
 from trivet.node.specs import rabbitmq
 from trivet.node.specs.cache import ENABLED as CACHE_ENABLED
 from trivet.node.specs.files import MOUNT
+from trivet.node.specs.magento import hook_calls
 from trivet.node.specs.php import normalize_extension
 from trivet.release.build import Release
 from trivet.release.build.recipe import extensions_of
@@ -186,6 +188,7 @@ def _instance(
         protection = Protection(settings.public)
         php_settings = {**php_settings, **php.MAGENTO_INI}
         process_variables = cache.magento_variables(process_variables) if cached else process_variables
+    preloads = inputs.reach is None and hook_calls(application.hooks.get("build", ""), "build")
     instance = Instance(
         name=name,
         release=release.name,
@@ -219,6 +222,7 @@ def _instance(
                 ini.read_text(encoding="utf-8") if ini.is_file() else None,
                 php_settings,
             ),
+            **(preload.render_files(contract.INSTANCES.default / name, contract.HOME, user) if preloads else {}),
         },
         environment={**process_variables, "TRIVET_NODES": str(len(environment.nodes))},
         warm_up=settings.warm_up,

@@ -280,6 +280,9 @@ class DeploySteps:
         """Reload the instance's settings, and halt unless its warm-up pages work on every node."""
         options = ["--return"] if is_return else []
         responses = self._everywhere("release", "warm", instance, *options, timeout=PREPARE_SECONDS)
+        for name, response in responses.items():
+            for warning in response.get("warnings", ()):
+                self._log(name, f"W: {warning}")
         self._check_pages(responses, health_page=self._health_page)
 
     def warm_page_cache(self, instance: str) -> None:

@@ -7,11 +7,13 @@ declare(strict_types=1);
 require __DIR__ . '/../vendor/autoload.php';
 
 http_response_code(500);
+$preloaded = class_exists(StandIn\Shop::class, false);
 $shop = new StandIn\Shop();
 $page = json_encode([
     'template' => trim(file_get_contents("$shop->root/app/code/Acme/Shop/view/frontend/templates/page.phtml")),
     'php' => PHP_MAJOR_VERSION . '.' . PHP_MINOR_VERSION,
     'gmp' => extension_loaded('gmp'),
+    'preloaded' => $preloaded,
     'compiled' => is_file("$shop->root/generated/metadata/global.php"),
     'static_version' => file_get_contents("$shop->root/pub/static/deployed_version.txt"),
     'store' => [$_SERVER['MAGE_RUN_TYPE'] ?? null, $_SERVER['MAGE_RUN_CODE'] ?? null],

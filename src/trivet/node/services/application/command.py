@@ -29,12 +29,13 @@ from trivet.node.services.application import (
     pre_deploy,
     releases,
     standby,
+    warm_up,
     web,
     workers,
 )
 from trivet.node.services.application.archive_patch import index_segments
 from trivet.node.services.application.cron import units as cron_units
-from trivet.node.services.application.instance import Instance
+from trivet.node.services.application.instance import START_SECONDS, Instance
 from trivet.node.services.application.php import InventoryPhp
 from trivet.node.services.application.releases import Store
 from trivet.node.services.application.shell import NO_RELEASE
@@ -42,7 +43,6 @@ from trivet.node.services.web.reload import reload_php
 from trivet.node.specs.application import HOOKS, STEPS
 from trivet.node.specs.web import PHP_VERSION
 
-START_SECONDS = 90.0
 POLL_SECONDS = 0.2
 
 
@@ -216,9 +216,8 @@ def run_warm(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
     target = instance.load(args.instance)
     for app in target.together:
         generated.fetch(app, Store.of(config))
-    if units := [app.unit for app in target.together if not (args.is_return and web.refresh(app))]:
-        run_command(["systemctl", "reload", *units], START_SECONDS)
-    return _warmed(target.name, web.warm(target))
+    pages, warnings = warm_up.reload_and_warm(target, is_rollback=args.is_return)
+    return {**_warmed(target.name, pages), "warnings": warnings}
 
 
 def run_clear_blocks(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:

@@ -10,6 +10,7 @@ import pwd
 import re
 import shutil
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
@@ -17,6 +18,7 @@ from typing import Any
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.health import formats
+from trivet.node.services.application import preload
 from trivet.node.services.application.schedule import Cron
 from trivet.node.specs.application import BUILT, HOME, INSTANCES, RELEASES, SHARED_MEMORY_MIB, UNIT
 from trivet.node.specs.host import AGENT_PROGRAM
@@ -48,7 +50,7 @@ BIN = "bin"
 DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 PROGRAMS = Path("/usr/bin")
 UNITS = Path("/etc/systemd/system")
-STOP_SECONDS = 120.0
+START_SECONDS, STOP_SECONDS = 90.0, 120.0
 
 Overrides = Mapping[str, str]
 """Directories to mount instead of, or inside, an instance's mounts, by target path."""
@@ -267,6 +269,8 @@ def write(instance: Instance, gid: int) -> None:
     (staged / BIN).chmod(0o755)
     (staged / BIN / "php").symlink_to(instance.php_program)
     (staged / BIN / MAGENTO_PROGRAM).symlink_to(AGENT_PROGRAM.default)
+    with suppress(FileNotFoundError):
+        os.link(instance.directory / preload.LIST, staged / preload.LIST)
     shutil.rmtree(instance.directory, ignore_errors=True)
     staged.rename(instance.directory)
     _write_drop_in(instance)

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
+from trivet.node.services.application import preload
 from trivet.node.services.application.instance import BIN, SCAN_DIRECTORIES, Instance
 from trivet.node.specs import php as table
 from trivet.node.specs.application import INSTANCES
@@ -91,6 +92,8 @@ def link_settings(instance: Instance, inventory: InventoryPhp) -> None:
         settings = (ETC / inventory.version / interface / "conf.d").glob(ROLE_SETTINGS)
         paths = [path for path in others if extension_of(path) not in excluded and not path.match(ROLE_SETTINGS)]
         links = {path.name: path for path in (*paths, *settings)} | extensions
+        if interface == "fpm" and preload.SETTINGS in instance.files:
+            links[preload.SETTINGS] = instance.directory / preload.SETTINGS
         _replace_links(instance.directory / name, links)
 
 

@@ -9,6 +9,7 @@ theirs with the old configuration.
 from __future__ import annotations
 
 import contextlib
+import json
 import socket
 import time
 from collections.abc import Mapping
@@ -22,6 +23,7 @@ from trivet.node.common.wait import attempts, wait_until
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, http_get
 from trivet.node.health.http import Response, exchange
+from trivet.node.services.application import preload
 from trivet.node.services.application.instance import CURRENT, REFRESH_FILE, REFRESHED, Instance, is_active
 from trivet.node.specs.application import INSTANCES, SOCKETS
 from trivet.node.specs.web import NGINX_PORT, PHP_VERSION
@@ -122,6 +124,11 @@ server {{
         fastcgi_param SCRIPT_FILENAME {instance.directory / REFRESH_FILE};
         fastcgi_pass unix:{SOCKETS.default / instance.name}.sock;
     }}
+    location ~ ^/usage/(?<running>[a-z0-9_-]+)$ {{
+        fastcgi_param REQUEST_METHOD GET;
+        fastcgi_param SCRIPT_FILENAME {instance.directory / preload.USAGE_SCRIPT};
+        fastcgi_pass unix:{SOCKETS.default}/$running.sock;
+    }}
 }}
 """
 
@@ -149,6 +156,14 @@ def refresh(instance: Instance) -> bool:
     with contextlib.suppress(OSError, ValueError, NoAnswer):
         return _get(candidate_socket(instance), "/", {"Host": REFRESH_HOST, "Connection": "close"}).body == REFRESHED
     return False
+
+
+def used_files(candidate: Instance, running: Instance) -> list[str]:
+    """Return the PHP files that a running instance uses, most used first; none if it does not say."""
+    with contextlib.suppress(OSError, ValueError, NoAnswer):
+        headers = {"Host": REFRESH_HOST, "Connection": "close"}
+        return list(json.loads(_get(candidate_socket(candidate), f"/usage/{running.name}", headers).body))
+    return []
 
 
 def warm(instance: Instance, redirects: int = REDIRECTS) -> list[PageResult]:
