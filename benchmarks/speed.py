@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Measure the speed goals on a lab of three nodes with the demo shop, each beside a baseline from the same run.
 
-Needs root and an otherwise idle machine. All measurements take about 25 minutes on two cores. If TRIVET_MAGENTO names a
+Needs root and an otherwise idle machine. All measurements take about 40 minutes on two cores. If TRIVET_MAGENTO names a
 Magento repository, a second lab measures pushes and uncached requests with a copy of it, in another 25 minutes.
 """
 
@@ -19,6 +19,7 @@ from dataclasses import asdict
 
 import magento
 from measuring import HEALTHY_SECONDS, Row, run, seconds, timed, wait_until_healthy
+from scaling import measure_scaling
 
 from trivet import api
 from trivet.machines.ansible import load_environment
@@ -128,6 +129,7 @@ MEASUREMENTS: dict[str, Callable[[LabState], Iterator[Row]]] = {
     "power": measure_power,
     "resize": measure_resize,
     "deploy": measure_deploy,
+    "scaling": measure_scaling,
 }
 
 
