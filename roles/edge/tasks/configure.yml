@@ -22,10 +22,15 @@
       - {reload: haproxy, path: ^/etc/haproxy/}
   no_log: true
 
+- name: Prepare the guard
+  ansible.builtin.import_tasks: ../../haproxy/tasks/guard.yml
+
 - name: Write the HAProxy configuration and the certificate timer
   trivet.commerce.files:
     files:
-      - {src: haproxy.cfg.j2, dest: /etc/haproxy/haproxy.cfg, validate: haproxy -c -f %s}
+      - src: haproxy.cfg.j2
+        dest: /etc/haproxy/haproxy.cfg
+        validate: "{{ 'test -s %s' if ansible_check_mode and __haproxy_guard.changed else 'haproxy -c -f %s' }}"
       - {src: haproxy.conf.j2, dest: /etc/systemd/system/haproxy.service.d/trivet.conf}
       - {src: trivet-edge-certificate.service.j2, dest: /etc/systemd/system/trivet-edge-certificate.service}
       - {src: trivet-edge-certificate.timer.j2, dest: /etc/systemd/system/trivet-edge-certificate.timer}

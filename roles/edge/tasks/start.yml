@@ -6,6 +6,9 @@
     state: started
     enabled: true
 
+- name: Start the guard
+  ansible.builtin.import_tasks: ../../haproxy/tasks/start_guard.yml
+
 - name: Install the shop's certificate
   trivet.commerce.command:
     argv: [trivet-agent, edge, certificate, --wait, "30"]

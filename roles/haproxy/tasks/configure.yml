@@ -26,6 +26,10 @@
     - lookup('trivet.commerce.contract', 'edge_enabled')
     - inventory_hostname in groups['trivet_nodes']
 
+- name: Prepare the guard
+  ansible.builtin.import_tasks: guard.yml
+  when: inventory_hostname in groups['trivet_nodes']
+
 - name: Write the HAProxy configuration
   trivet.commerce.files:
     directories:
@@ -36,8 +40,10 @@
         dest: /etc/haproxy/haproxy.cfg
         group: haproxy
         mode: "0640"
-        # In check mode, the edge link files may not exist yet.
-        validate: "{{ 'test -s %s' if ansible_check_mode and __haproxy_link.changed | default(false) else 'haproxy -c -f %s' }}"
+        # In check mode, the edge link files and the maps may not exist yet.
+        validate: >-
+          {{ 'test -s %s' if ansible_check_mode and (__haproxy_link.changed | default(false) or __haproxy_guard.changed | default(false))
+             else 'haproxy -c -f %s' }}
       - {src: haproxy-wait-idle.j2, dest: "{{ __haproxy_wait_idle }}", mode: "0755", validate: sh -n %s}
       - {src: haproxy-override.conf.j2, dest: /etc/systemd/system/haproxy.service.d/trivet.conf}
     pending: [{reload: haproxy}]

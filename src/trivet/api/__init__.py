@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from trivet.api.data import Database, Mounts
     from trivet.api.environment import Environment
     from trivet.api.grid import Branch, Grid
+    from trivet.api.guard import Guard
     from trivet.api.lab import Lab
     from trivet.api.monitoring import Cache, Metrics
     from trivet.chaos import run_chaos
@@ -48,6 +49,7 @@ __all__ = [
     "Database",
     "Environment",
     "Grid",
+    "Guard",
     "Lab",
     "Magento",
     "Metrics",

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from trivet.chaos.table import COLUMNS, cells
     from trivet.metrics.formatting import ROUTE_COLUMNS, amount, describe_statement, period, route_cells
     from trivet.operations.deploy import DEPLOY_TIMEOUT_SECONDS
+    from trivet.operations.guard.inputs import networks_in_list
     from trivet.operations.integration import acting_person, grid_command, qualified_branch, serve_auto_resume
     from trivet.operations.load import describe_removed
     from trivet.operations.load_test import REQUEST_TIMEOUT_SECONDS
@@ -93,6 +94,7 @@ __all__ = [
     "load_existing_inventory",
     "load_user_environment",
     "machine_of",
+    "networks_in_list",
     "parse_keys",
     "period",
     "qualified_branch",

@@ -17,7 +17,7 @@ from trivet import api, model, operations
 from trivet.api import types
 
 if TYPE_CHECKING:
-    from trivet.api import Cache, Crons, Database, Magento, Metrics, Mounts, Variables
+    from trivet.api import Cache, Crons, Database, Guard, Magento, Metrics, Mounts, Variables
 
 Result = TypeVar("Result")
 
@@ -247,6 +247,11 @@ class Environment:
     def cache(self) -> Cache:
         """The page cache."""
         return api.Cache(self)
+
+    @property
+    def guard(self) -> Guard:
+        """The rules that block and limit requests."""
+        return api.Guard(self)
 
     @property
     def metrics(self) -> Metrics:

@@ -44,6 +44,7 @@ if TYPE_CHECKING:
     from trivet.machines.lab import LabStatus
     from trivet.machines.providers.price import Price
     from trivet.metrics.demand import Decision as AutoscaleDecision
+    from trivet.model.advisories import Advisory
     from trivet.node.health.findings import Finding, State
     from trivet.node.services.backup.catalogue import Backup, Verification
     from trivet.node.status.assess import HealthReport
@@ -57,6 +58,15 @@ if TYPE_CHECKING:
     from trivet.operations.drift import Drift
     from trivet.operations.events import Timeline
     from trivet.operations.grid import DataLossError
+    from trivet.operations.guard.changes import GuardChange, GuardOptions
+    from trivet.operations.guard.reports import (
+        GuardCount,
+        GuardDecision,
+        GuardPreview,
+        GuardRule,
+        GuardRules,
+        GuardTraffic,
+    )
     from trivet.operations.load import LoadResult
     from trivet.operations.magento import BaseUrl, EncryptionKeys
     from trivet.operations.mail import SentMail
@@ -71,6 +81,7 @@ if TYPE_CHECKING:
     from trivet.probe.capacity import Step as CapacityStep
 
 __all__ = [
+    "Advisory",
     "AgentsResult",
     "AutoscaleDecision",
     "Backup",
@@ -92,6 +103,14 @@ __all__ = [
     "Event",
     "Examination",
     "Finding",
+    "GuardChange",
+    "GuardCount",
+    "GuardDecision",
+    "GuardOptions",
+    "GuardPreview",
+    "GuardRule",
+    "GuardRules",
+    "GuardTraffic",
     "HealthReport",
     "InventoryRequest",
     "LabStatus",

@@ -5,9 +5,12 @@ from __future__ import annotations
 
 import time
 from collections.abc import Generator
+from dataclasses import replace
 
 from trivet.machines.remote import Nodes, observe, observe_cached
 from trivet.model import Environment
+from trivet.node.health.findings import State
+from trivet.node.services.guard.rules import MAINTENANCE_REASON
 from trivet.node.status.assess import HealthReport
 
 
@@ -17,5 +20,12 @@ def watch(
     """Yield a health report now, and after each interval. The connections stay open until the generator is closed."""
     with Nodes(environment) as nodes:
         while True:
-            yield (observe(nodes) if fresh else observe_cached(nodes)).verdict
+            yield _busy_in_maintenance((observe(nodes) if fresh else observe_cached(nodes)).verdict)
             time.sleep(interval_seconds)
+
+
+def _busy_in_maintenance(report: HealthReport) -> HealthReport:
+    findings = (
+        replace(item, state=State.BUSY) if item.reason == MAINTENANCE_REASON else item for item in report.findings
+    )
+    return replace(report, findings=tuple(findings))

@@ -25,6 +25,7 @@ from trivet.node.specs.cache import ENABLED as CACHE_ENABLED
 from trivet.node.specs.files import MOUNT
 from trivet.node.specs.magento import hook_calls
 from trivet.node.specs.php import normalize_extension
+from trivet.node.specs.web import MASTER_FILE, POOL_FILE
 from trivet.release.build import Release
 from trivet.release.build.recipe import extensions_of
 from trivet.release.project import Project, cron
@@ -38,8 +39,6 @@ from trivet.release.runtime.mail import smtp_host
 from trivet.release.runtime.paths import ReleasePaths
 from trivet.release.runtime.private import Protection
 
-MASTER_FILE, POOL_FILE = "/etc/trivet/php-fpm/master.conf", "/etc/trivet/php-fpm/pool.conf"
-"""Node-specific PHP-FPM master and pool settings, written by the ``php_fpm`` role."""
 NAME_PLACEHOLDER = "0" * 8
 """Placeholder suffix for an instance's name, which is a hash of the rest of the instance."""
 
@@ -215,7 +214,12 @@ def _instance(
         ),
         files={
             "php-fpm.conf": php.render_pool(
-                application, locations, user=user, master_file=MASTER_FILE, pool_file=POOL_FILE, spare=is_first
+                application,
+                locations,
+                user=user,
+                master_file=str(MASTER_FILE),
+                pool_file=str(POOL_FILE),
+                spare=is_first,
             ),
             "php/99-application.ini": php.render_ini(
                 application,

@@ -2,8 +2,8 @@
 """The channel between the agents of an environment: one request and one response, both signed with a shared secret.
 
 The server sends a nonce, which the request echoes along with the client's own nonce. The response echoes the client's.
-This prevents replays without relying on clocks, which may be minutes off. Messages contain no secrets, so they are
-signed (HMAC-SHA-256, RFC 2104) but not encrypted.
+This prevents replays without relying on clocks, which may be minutes off. Messages are signed (HMAC-SHA-256,
+RFC 2104) but not encrypted, like the services' own traffic without the mesh.
 """
 
 from __future__ import annotations

@@ -46,6 +46,7 @@ MODULES = {
     "web": "services.web.command",
     "cache": "services.cache.command",
     "edge": "services.edge.command",
+    "guard": "agent.guard",
     "release": "services.application.command",
     "cron": "services.application.cron.command",
     "housekeeping": "services.application.housekeeping",

@@ -268,6 +268,7 @@ class ServiceSpec:
     names: tuple[Name, ...] = ()
     times: tuple[Days, ...] = ()
     limits: tuple[Limit, ...] = ()
+    switches: tuple[Switch, ...] = ()
     backends: tuple[Backend, ...] = ()
     drainable: bool = False
     enabled: Switch | None = None
@@ -277,8 +278,8 @@ class ServiceSpec:
     def terms(self) -> tuple[SpecValue[int] | SpecValue[Path] | SpecValue[str] | SpecValue[bool], ...]:
         """All spec values, including the backends' ports."""
         backend_ports = (port for backend in self.backends for port in (backend.local, backend.hold) if port)
-        switch = (self.enabled,) if self.enabled else ()
-        return (*switch, *self.ports, *backend_ports, *self.places, *self.names, *self.times, *self.limits)
+        switches = (self.enabled, *self.switches) if self.enabled else self.switches
+        return (*switches, *self.ports, *backend_ports, *self.places, *self.names, *self.times, *self.limits)
 
     @property
     def all_ports(self) -> tuple[Port, ...]:

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import re
+from pathlib import Path
 
 from trivet.node.specs.debian import DEFAULT, by_release
 from trivet.node.specs.host import DEBIAN_RELEASE
@@ -66,6 +67,8 @@ HEADER_BUFFER_KIB = Limit(name="http_header_buffer_kib", default=64, what="buffe
 ATTEMPTS = Limit(name="http_attempts", default=3, what="maximum attempts to send a request to a web server")
 HOLD_SECONDS = Limit(name="http_hold_seconds", default=300, what="how long a request can wait during a deploy")
 
+MASTER_FILE, POOL_FILE = Path("/etc/trivet/php-fpm/master.conf"), Path("/etc/trivet/php-fpm/pool.conf")
+"""Node-specific PHP-FPM master and pool settings, written by the ``php_fpm`` role."""
 PHP_FPM_UNIT = re.compile(r"(php[\d.]*-fpm|trivet-app@[^/]+)\.service")
 """The units that ``php-fpm`` matches: the inventory's pool in any PHP version, or an instance of a release."""
 SPEC = ServiceSpec(

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The node side of the edge protocol: track the edges, and give the TLS certificate only to them."""
+"""The node side of the edge protocol: track the edges, and give secrets only to them."""
 
 from __future__ import annotations
 
@@ -36,13 +36,13 @@ def link_token() -> str:
     return hashlib.sha256(LINK_FILE.default.read_bytes()).hexdigest()
 
 
-def certificate(token: str) -> str:
-    """Return the shop's certificate and private key.
-
-    Raises:
-        ValueError: The token is wrong.
-        OSError: The environment has no edges.
-    """
+def require_token(token: str) -> None:
+    """Raise ``ValueError`` if the token is wrong, and ``OSError`` if the environment has no edges."""
     if not hmac.compare_digest(token.encode(), link_token().encode()):
-        raise ValueError("only edges may request the certificate")
+        raise ValueError("only edges may send this request")
+
+
+def certificate(token: str) -> str:
+    """Return the shop's certificate and private key."""
+    require_token(token)
     return CERTIFICATE_FILE.default.read_text(encoding="utf-8")

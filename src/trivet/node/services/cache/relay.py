@@ -26,6 +26,7 @@ from trivet.node.services.cache.purge_follower import Peer, PurgeFollower
 from trivet.node.services.cache.settings import Settings
 from trivet.node.services.cache.varnish import Varnish
 from trivet.node.services.cache.warm import warm
+from trivet.node.services.guard import store as guard_store
 from trivet.node.specs.cache import INSTANCE_HEADER, RELAY_PORT
 
 REPEAT_SECONDS = (3.0, 30.0)
@@ -94,6 +95,10 @@ class Relay:
             return await self._purges_for_edge(headers["edge"], headers["run"], int(headers["number"]))
         if method == "CERTIFICATE":
             return {"pem": edges.certificate(headers["proof"])}
+        if method == "RULES":
+            edges.require_token(headers["proof"])
+            version, changed = headers["known"].split()
+            return guard_store.newer_than(int(version), float(changed))
         if method == "GET":
             return self._state()
         raise ValueError(f"unsupported relay method {method[:20]}")

@@ -59,7 +59,7 @@ def log_lines(request: str, since: float, problems: list[str]) -> Iterator[dict[
     """Yield the HAProxy and nginx log lines of a request. An incomplete search is appended to ``problems``."""
     journal = ["journalctl", "--quiet", "--output=cat", "--identifier=haproxy", f"--since=@{int(since)}"]
     try:
-        output = run_command([*journal, f"--grep=[{{]{request}[}}]"], SEARCH_SECONDS).stdout
+        output = run_command([*journal, f"--grep=[{{]{request}[|}}]"], SEARCH_SECONDS).stdout
     except ProgramFailed:
         output = ""  # No match.
     except AgentError as error:
