@@ -210,13 +210,13 @@ class Node:
         for file in self.files(role, **variables).values():
             self.write(file.dest, file.content, int(file.mode, 8))
 
-    def _inside(self, *words: str) -> list[str]:
+    def inside(self, *words: str) -> list[str]:
         spaces = [f"--target={self.process}", "--net", "--mount", f"--pid=/proc/{self.process}/ns/pid_for_children"]
         bare = ["env", "-i", "PATH=/usr/local/bin:/usr/sbin:/usr/bin"]
         return ["nsenter", *spaces, "chroot", f"{self._folder}/root", *bare, *words]
 
     def run(self, *words: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run(self._inside(*words), capture_output=True, text=True, timeout=300, check=False)
+        return subprocess.run(self.inside(*words), capture_output=True, text=True, timeout=300, check=False)
 
     def agent(self, *words: str) -> dict[str, Any]:
         result = self.run("trivet-agent", *words)
@@ -232,7 +232,7 @@ class Node:
         """Start a command, by default that of the unit of this name."""
         command = command or self.command_of(name)
         with self._folder.with_suffix(f".{name}.log").open("a") as log:
-            argv = self._inside("sh", "-c", f"exec {command}")
+            argv = self.inside("sh", "-c", f"exec {command}")
             self._running[name] = subprocess.Popen(
                 argv, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True
             )

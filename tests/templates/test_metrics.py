@@ -121,7 +121,7 @@ def test_every_request_is_counted_once_despite_a_store_outage(reader: Reader, vi
     assert 1 <= routes["/nap"]["median_seconds"] <= 5 and routes["/nap"]["cpu_seconds"] < 0.5
     assert routes["/hog"]["mean_memory_bytes"] > 25 * 2**20 and result["problems"] == []
     empty = [chart["name"] for chart in result["charts"] if not chart["lines"]]
-    assert empty == ["redis"]
+    assert empty == ["redis", "guard"]
 
 
 @pytest.mark.parametrize(("route", "cause"), [("/nap", "nap"), ("/carrier", "askCarrier"), ("/orders", "findOrders")])

@@ -119,7 +119,8 @@ def format_advisories(advisories: Sequence[Advisory]) -> Parts:
 
 def format_preview(preview: GuardPreview) -> Parts:
     yield from map(_with_reason, preview.rules)
-    yield f"This would have refused {preview.refused:,} of {preview.requests:,} requests in the last {_period(preview.seconds)}."
+    share = f"{preview.refused:,} of {preview.requests:,} requests"
+    yield f"This would have refused {share} in the last {_period(preview.seconds)}."
     yield from (f"warning: {warning}" for warning in preview.warnings)
 
 

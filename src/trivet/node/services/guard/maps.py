@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import base64
+import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
@@ -26,7 +27,7 @@ from trivet.node.specs.guard import MAPS
 ALL_NETWORKS = ("0.0.0.0/0", "::/0")
 DEFAULT_PAGE = (
     '<!DOCTYPE html><html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">'
-    "<title>Maintenance</title><h1>We will be back soon</h1><p>The shop is closed for maintenance.</p></html>\n"
+    "<title>Maintenance</title><h1>We will be back soon</h1><p>The shop is closed for maintenance.</p></html>"
 )
 
 Maps = dict[str, dict[str, str]]
@@ -74,10 +75,9 @@ def _entries(rule: Rule, machine: Machine) -> Mapping[str, Mapping[str, str]]:
         paths = {routes_expression([route]): rule.id for route in admin_routes(rule, machine)}
         return {"admin-paths": paths, "admin-clients": allow_list}
     if rule.kind == MAINTENANCE:
-        return {
-            "page": {"page": base64.b64encode((rule.page or DEFAULT_PAGE).encode()).decode()},
-            "maintenance": allow_list,
-        }
+        # HAProxy would percent-encode control characters.
+        page = re.sub(r"[\x00-\x1f\x7f]", " ", rule.page or DEFAULT_PAGE)
+        return {"page": {"page": base64.b64encode(page.encode()).decode()}, "maintenance": allow_list}
     if rule.kind == PASSWORD:
         paths = {routes_expression([route], exactly=True): rule.id for route in rule.routes}
         return {"open-paths": paths, "settings": {PASSWORD: f"{rule.mode}:{rule.key}:{rule.digest}"}}
