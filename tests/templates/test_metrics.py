@@ -245,6 +245,9 @@ def test_each_rule_matches_only_its_condition(node: Node) -> None:
     busy = {"workers": lambda _: 8, "requests_in_flight": lambda _: 12}
     assert case(20, **requests(0.05), workers=lambda _: 8, requests_in_flight=lambda _: 7) == {}
     assert case(21, **requests(0.5)) == {"errors": "4.8% of requests are failing"}
+    maintenance = {'guard_refused_total{rule="maintenance"}': lambda at: at}
+    assert case(25, **requests(1), **maintenance) == {}
+    assert case(26, **requests(1.5), **maintenance) == {"errors": "4.3% of requests are failing"}
     assert case(22, **busy) == {"workers": "all PHP workers are busy: 1.5 requests per worker"}
     assert matching_rules(store, ["workers"], today - 22 * DAY + 900) == {}
     assert case(23, **busy, change=lambda at: int(at < 850)) is None

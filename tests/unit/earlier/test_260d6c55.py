@@ -435,6 +435,7 @@ def test_recorder_continues_the_stored_series(stored, monkeypatch) -> None:
     monkeypatch.setattr(readings, "run_sql", lambda *_: "".join(f"{name}\t1\n" for name in readings.DATABASE_METRICS))
     monkeypatch.setattr(readings, "disks", lambda folders: {"/": Stub(free_mib=1, free_percent=1)})
     monkeypatch.setattr(readings, "LEASE_FILE", stored / "no-lease")
+    monkeypatch.setattr(readings, "_guard", lambda config: [])
     routes = Routes()
     routes.add(Transaction("0123abcd", "catalog", "/shoes", "", 200, 2.0, 0.5, 4096))
     receiver, send = Stub(round=lambda review: ([], routes.samples()[1])), MagicMock(return_value={})

@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
-from trivet.node.services.metrics.charts import WORKERS_USED, quantile
+from trivet.node.services.metrics.charts import WORKERS_USED, failed, quantile
 
 KEEP_FIRING_SECONDS = 120
 """A rule keeps firing for this long after its last match, so that a value near its threshold is one incident."""
@@ -33,7 +33,7 @@ class AlertRule:
     command: str = "trivet metrics {environment}"
 
 
-_FAILED = 'sum(increase(trivet_requests_total{status="5xx"}[2m]))'
+_FAILED = failed("increase", "2m")
 _P95 = quantile(0.95, "5m")
 _USUAL = f"({quantile(0.95, '1h', ' offset 7d')} > 0 or {quantile(0.95, '1h', ' offset 1d')} > 0)"
 ALERT_RULES = (

@@ -6,6 +6,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from trivet.node.services.guard.rule_set import MAINTENANCE
+
 
 @dataclass(frozen=True)
 class Chart:
@@ -26,6 +28,13 @@ def quantile(share: float, window: str = "$window", offset: str = "", series: st
     return f"histogram_quantile({share}, sum by (le) (rate({series}[{window}]{offset})))"
 
 
+def failed(function: str, window: str) -> str:
+    """Return the ``rate`` or ``increase`` of failed requests. HAProxy also counts the maintenance page as 5xx."""
+    errors = f'sum({function}(trivet_requests_total{{status="5xx"}}[{window}]))'
+    intended = f'sum({function}(trivet_guard_refused_total{{rule="{MAINTENANCE}"}}[{window}]))'
+    return f"clamp_min({errors} - ({intended} or vector(0)), 0)"
+
+
 def latency_chart(series: str = "trivet_php_seconds_bucket") -> Chart:
     shares = {"median": 0.5, "p95": 0.95, "p99": 0.99}
     return Chart("time", "Time in PHP", "seconds", {name: quantile(q, series=series) for name, q in shares.items()})
@@ -40,7 +49,7 @@ CHARTS = (
         {
             "all": "sum(rate(trivet_requests_total[$window]))",
             "in PHP": "sum(rate(trivet_php_seconds_count[$window]))",
-            "failed": 'sum(rate(trivet_requests_total{status="5xx"}[$window]))',
+            "failed": failed("rate", "$window"),
         },
     ),
     latency_chart(),
@@ -86,5 +95,11 @@ CHARTS = (
         "Web servers in service",
         "count",
         {"fewest": 'max(min_over_time(trivet_servers_up{backend="web"}[$window]))'},
+    ),
+    Chart(
+        "guard",
+        "Requests that match a guard rule",
+        "per second",
+        {name: f"sum(rate(trivet_guard_{name}_total[$window]))" for name in ("refused", "watched")},
     ),
 )

@@ -11,19 +11,23 @@ from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
+from trivet.node.common.errors import AgentError
 from trivet.node.health.config import HAPROXY_SOCKET, LEASE_FILE, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, unix_request
 from trivet.node.health.facts import LeaseMode
 from trivet.node.services.database.server import run_sql
+from trivet.node.services.guard import proxy, store
+from trivet.node.services.guard.rule_set import MAINTENANCE
 from trivet.node.services.host.collect import disks, memory_mib, parse_vote
 from trivet.node.services.metrics.samples import Sample, format_labels
 from trivet.node.services.proxy.collect import stat_rows
+from trivet.node.services.proxy.haproxy import Runtime
 from trivet.node.services.redis.collect import RedisClient, RedisReplyError
 from trivet.node.specs import redis
 
 TIMEOUT_SECONDS = 2.0
 MIB = 1024 * 1024
-FAILURES = (NoAnswer, RedisReplyError, OSError, ValueError, KeyError)
+FAILURES = (AgentError, NoAnswer, RedisReplyError, OSError, ValueError, KeyError)
 DATABASE_METRICS = {
     "Questions": "database_statements_total",
     "Slow_queries": "database_slow_statements_total",
@@ -45,7 +49,7 @@ REDIS_METRICS = {
 
 def read_samples(config: NodeConfig) -> list[Sample]:
     samples: list[Sample] = []
-    for read in (_machine, _proxy, *(() if config.web_only else (_change, _database, _redis))):
+    for read in (_machine, _proxy, *(() if config.web_only else (_guard, _change, _database, _redis))):
         with contextlib.suppress(*FAILURES):
             samples += read(config)
     return samples
@@ -90,6 +94,15 @@ def _proxy(_config: NodeConfig) -> Iterator[Sample]:
             up[row["pxname"]] += row["status"].startswith("UP") and row["weight"] != "0"
     yield from (Sample("requests_total", count, format_labels(status=status)) for status, count in answered.items())
     yield from (Sample("servers_up", count, format_labels(backend=backend)) for backend, count in up.items())
+
+
+def _guard(config: NodeConfig) -> Iterator[Sample]:
+    """Omit the rules that have ended, whose counters HAProxy keeps. The error rate always needs ``maintenance``."""
+    rules = {MAINTENANCE, *store.load().active(time.time())}
+    for rule, counts in proxy.counts(Runtime(), config.node_id).items():
+        if rule in rules:
+            yield Sample("guard_refused_total", counts.refused, format_labels(rule=rule))
+            yield Sample("guard_watched_total", counts.watched, format_labels(rule=rule))
 
 
 def _change(_config: NodeConfig) -> Iterator[Sample]:
