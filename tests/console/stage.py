@@ -25,9 +25,11 @@ from trivet.console_backend.config import Site
 from trivet.console_backend.credentials import SESSION, TOKEN, Credential
 from trivet.node.common.atomic import replace_file
 from trivet.node.health.findings import Finding, State
+from trivet.node.services.guard.rule_set import DEFAULT_LIMITS, Rule
 from trivet.node.specs.registry import SERVICES, enabled_services
 from trivet.node.specs.service_spec import SettingValues
 from trivet.node.status.assess import HealthReport
+from trivet.operations.guard.reports import GuardCount, GuardRules, GuardTraffic, public
 from trivet.push import settings
 from trivet.push.activity import RUNNING, activities
 
@@ -56,6 +58,8 @@ RUN = {
 }
 NOTE = Finding("web", NODES[0], State.HEALTHY, "waits for a restart", "trivet node restart staging")
 PLAN = {**plan()["plan"], "refusals": []}
+CLIENT = "198.51.100.7"
+BLOCK = public(Rule(id="block-4", kind="block", networks=(CLIENT,), reason=HOSTILE, expires=BEGAN))
 
 
 class StagedCluster:
@@ -107,6 +111,16 @@ class StagedCluster:
 
     def measured(self, *question: Any) -> dict[str, Any]:
         return measured(self.name, HOSTILE, *question)
+
+    def guard_rules(self) -> dict[str, Any]:
+        return GuardRules(4, (*map(public, DEFAULT_LIMITS), BLOCK), {"edge": "edge needs a converge"}).to_dict()
+
+    def guard_top(self, seconds: int) -> dict[str, Any]:
+        clients, texts = (
+            (GuardCount(CLIENT, 90, 7),),
+            tuple(GuardCount(text, 9, 0) for text in (HOSTILE, "", "/x" * 900)),
+        )
+        return GuardTraffic(seconds, 100, 7, clients, texts, texts, (GuardCount(BLOCK.id, 7, 7),), {}).to_dict()
 
     def journal(self, run: str) -> dict[str, Any]:
         for item in self.running():

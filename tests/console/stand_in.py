@@ -22,6 +22,8 @@ def main(folder: Path, words: list[str]) -> None:
         return
     with (folder / "calls").open("a") as calls:
         print(json.dumps({"words": words, "input": sys.stdin.read(), "by": os.environ["TRIVET_PUSHER"]}), file=calls)
+    if words[:2] == ["guard", "undo"]:
+        return
     for part in ("first", "second", "third"):
         wait_while(folder / f"hold-{part}")
         if (folder / part).exists():

@@ -33,7 +33,8 @@ def test_branch_action_records_the_user_and_the_token(stage: Stage) -> None:
 
 
 def test_viewer_cannot_run_any_action(stage: Stage) -> None:
-    before, browser = activity_ids(stage.site.activities), stage.session("vera")
+    # Two viewers, because one would exceed the rate limit.
+    before, browser = activity_ids(stage.site.activities), stage.session("carl")
     paths = [path for path, methods in stage.api("", "openapi.json")[1]["paths"].items() if "post" in methods]
     assert sorted(path.rpartition("/")[2] for path in paths) == SLUGS
     token = stage.token("vera")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pages for environments, metrics and activities, and the forms that start actions."""
+"""Pages for environments, metrics, the guard and activities, and the forms that start actions."""
 
 from __future__ import annotations
 
@@ -59,6 +59,19 @@ async def _request(request: Request) -> Response:
     request_id = request.query_params.get("id", "").strip()
     trace = await call_backend(request, "request", environment=chosen["place"]["id"], id=request_id)
     return await page(request, "request", **chosen, found=trace)
+
+
+async def _guard(request: Request) -> Response:
+    """Show the page even if a query fails, because its actions may still work."""
+    chosen, since = await _chosen_cluster(request), request.query_params.get("since", "1h")
+    ask = partial(call_backend, request, environment=chosen["place"]["id"])
+    values = {**chosen, "since": since, "periods": PERIODS, "guard": None, "top": None}
+    try:
+        values["guard"] = await ask("guard rules")
+        values["top"] = await ask("guard top", since=since)
+    except Refused as refused:
+        return await page(request, "guard", refused.status, **values, refused=refused)
+    return await page(request, "guard", **values, refused=None)
 
 
 async def _environment(request: Request) -> Response:
@@ -142,6 +155,7 @@ ROUTES = [
     Route("/activities/{id}/events", logs.follow),
     Route("/performance", _performance),
     Route("/performance/request", _request),
+    Route("/guard", _guard),
     Route("/environments/{environment}/{verb}", _form),
     Route("/environments/{environment}/{verb}", _submit, methods=["POST"]),
 ]

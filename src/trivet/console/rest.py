@@ -69,6 +69,12 @@ GET_ENDPOINTS: dict[GetEndpoint, Callable[[Request], Awaitable[Response]]] = {
     GetEndpoint(
         "/metrics/{environment}", "Show a cluster's charts, routes, statements and errors", ("since", "route")
     ): partial(_forward, "metrics", since="1h", route=""),
+    GetEndpoint("/guard/{environment}", "List a cluster's guard rules, with their counters"): partial(
+        _forward, "guard rules"
+    ),
+    GetEndpoint(
+        "/guard/{environment}/top", "Show who sends a cluster the most requests, and what was refused", ("since",)
+    ): partial(_forward, "guard top", since="1h"),
     GetEndpoint("/activities", "List recent activities", ("environment",)): partial(
         _forward, "activities", environment=""
     ),

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from trivet.console_backend.environments import EnvironmentView
 from trivet.model.action import Form, Values
-from trivet.model.action_table import ACTIONS, BRANCH, FORMS, MERGE
+from trivet.model.action_table import ACTIONS, BRANCH, FORMS, GUARD_PAGE, MERGE
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,6 +21,10 @@ class ActionRequest:
     @property
     def form(self) -> Form:
         return FORMS[self.name]
+
+    @property
+    def changes_guard(self) -> bool:
+        return self.form.page == GUARD_PAGE
 
     @property
     def branches(self) -> list[str]:

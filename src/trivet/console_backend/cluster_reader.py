@@ -21,10 +21,12 @@ from trivet.node.specs import metrics
 from trivet.node.specs.backup import ENABLED
 from trivet.node.status.assess import HealthReport
 from trivet.operations import backups, deploy
+from trivet.operations.guard import reports
 from trivet.operations.variables import variables_of_inventory
 
 MAX_RUNS = 50
 OVERVIEW_SECONDS = 3600
+MAX_TOP_ROWS = 20
 
 
 class ClusterReader(Protocol):
@@ -38,6 +40,12 @@ class ClusterReader(Protocol):
 
     def measured(self, question: str, *arguments: str | int) -> Data:
         """Call the named method of :class:`trivet.metrics.read.Reader`."""
+
+    def guard_rules(self) -> Data:
+        """Return the guard's rules, as in ``trivet guard list --json``."""
+
+    def guard_top(self, seconds: int) -> Data:
+        """Return who sent the most requests, as in ``trivet guard top --json``."""
 
     def journal(self, run: str) -> Data:
         """Return a run with its journal lines."""
@@ -100,6 +108,12 @@ class _NodeReader:
 
     def measured(self, question: str, *arguments: str | int) -> Data:
         return dict(getattr(Reader(self._nodes), question)(*arguments))
+
+    def guard_rules(self) -> Data:
+        return reports.list_rules(self._environment).to_dict()
+
+    def guard_top(self, seconds: int) -> Data:
+        return reports.top(self._environment, seconds, MAX_TOP_ROWS).to_dict()
 
     def journal(self, run: str) -> Data:
         return read_run(self._nodes, run).to_dict()

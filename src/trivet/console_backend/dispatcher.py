@@ -128,14 +128,22 @@ class Dispatcher:
             by=Administrator(caller.person) if caller.credential.groups else caller.person,
             state=RUNNING,
             began=now,
-            what=action.what,
+            what=runner.mask_addresses(action.what) if action.changes_guard else action.what,
             token=caller.token,
             request=request,
         )
         self.audit.record(caller, f"{branch}: {action.what}", view.project, record.id)
         command = [*self.site.program, *action.argv()]
         ended = view.watch.refresh if view.watch else lambda: None
-        runner.start(self.site.activities, record, command, action.piped, scoped=self.site.scoped, on_exit=ended)
+        runner.start(
+            self.site.activities,
+            record,
+            command,
+            action.piped,
+            scoped=self.site.scoped,
+            masked=action.changes_guard,
+            on_exit=ended,
+        )
         return record.id
 
 

@@ -15,6 +15,7 @@ from trivet.console_backend.auth import Authenticator
 from trivet.console_backend.config import Site
 from trivet.console_backend.dispatcher import Dispatcher
 from trivet.console_backend.environments import Environments
+from trivet.console_backend.guard_reports import GuardReports
 from trivet.console_backend.history import History
 from trivet.console_backend.openid import RelyingParty
 from trivet.console_backend.passkeys import Passkeys
@@ -38,7 +39,7 @@ class ConsoleBackend:
         passkeys, environments = Passkeys(authenticator), Environments(site, watches)
         history = History(site.activities, environments)
         openid, approvals = RelyingParty(authenticator), Approvals(authenticator.audit)
-        performance = Performance(environments)
+        performance, guard = Performance(environments), GuardReports(environments)
         self._public: Handlers = {
             "ways in": openid.offered,
             "provider": openid.begin,
@@ -61,6 +62,8 @@ class ConsoleBackend:
             "glance": performance.overview,
             "metrics": performance.metrics,
             "request": performance.request,
+            "guard rules": guard.rules,
+            "guard top": guard.top,
         }
         self._changing: Handlers = {
             "begin": Dispatcher(site, environments, history, authenticator.audit, approvals).begin,

@@ -7,8 +7,7 @@ from http import HTTPStatus
 
 from trivet.console_backend.caller import Caller
 from trivet.console_backend.environments import Environments, EnvironmentView
-from trivet.console_backend.wire import PERIODS, Data, Refused
-from trivet.errors import InputError
+from trivet.console_backend.wire import Data, Refused, period_seconds
 from trivet.model.action_table import ACTIONS
 
 RESTRICTED_KEYS = ("statements", "errors", "requests")
@@ -30,10 +29,9 @@ class Performance:
 
     def metrics(self, caller: Caller, environment: str, since: str, route: str) -> Data:
         """Return the metrics of a period, for all routes or for one."""
-        if since not in PERIODS:
-            raise InputError(f"since must be one of: {', '.join(PERIODS)}")
+        seconds = period_seconds(since)
         view = self._environments.find(caller, environment)
-        query = ("route", route, PERIODS[since]) if route else ("overview", PERIODS[since])
+        query = ("route", route, seconds) if route else ("overview", seconds)
         return _filter_for_caller(caller, view, _query(view, *query))
 
     def request(self, caller: Caller, environment: str, id: str) -> Data:
@@ -46,7 +44,7 @@ class Performance:
 def _query(view: EnvironmentView, *question: str | int) -> Data:
     if view.watch is None:
         raise Refused(HTTPStatus.NOT_FOUND, f"{view.branch} is not a cluster, and only clusters record metrics")
-    return view.watch.query_metrics(*question)
+    return view.watch.query("measured", *question)
 
 
 def _filter_for_caller(caller: Caller, view: EnvironmentView, metrics: Data) -> Data:

@@ -8,6 +8,7 @@ import subprocess
 from http import HTTPStatus
 
 from trivet.changes.deploy.plan import DEPLOY_STEPS, ROLLBACK_STEPS, WHAT_HAPPENS, DeployStep
+from trivet.changes.report.formatting import duration
 from trivet.console_backend.action import ActionRequest
 from trivet.console_backend.caller import Caller
 from trivet.console_backend.credentials import hashed
@@ -18,6 +19,8 @@ from trivet.model.action_table import MERGE, RECOVER, ROLLBACK
 from trivet.push.merge import Branches
 
 PLAN_SECONDS = 240.0
+WHOLE_SITE_ACTIONS = ("guard maintenance", "guard password")
+"""Their commands have no ``--plan``."""
 
 
 def plan_of(program: tuple[str, ...], caller: Caller, action: ActionRequest) -> Data | None:
@@ -33,6 +36,8 @@ def plan_of(program: tuple[str, ...], caller: Caller, action: ActionRequest) -> 
         fields = _merge_plan(Branches(project.repository, caller.person), action.place.branch, action.values["target"])
     elif action.name == ROLLBACK:
         fields = _rollback_plan(action)
+    elif action.changes_guard:
+        fields = _guard_plan(program, action)
     elif action.form.takes is Trait.UNFINISHED:
         run = action.place.unfinished or {}
         fields = {"summary": f"{action.what}: {run.get('what')}", "subjects": [_row(run.get("id"), run.get("state"))]}
@@ -73,6 +78,20 @@ def _rollback_plan(action: ActionRequest) -> Data:
     }
 
 
+def _guard_plan(program: tuple[str, ...], action: ActionRequest) -> Data:
+    if action.values.get("watch") or action.values.get("enforce") == "":
+        return {"summary": action.what, "warnings": ["this only counts requests, and refuses none"]}
+    if action.name in WHOLE_SITE_ACTIONS:
+        return {"summary": action.what, "warnings": ["this closes the site to customers"]}
+    preview = _run_plan_command(program, action, "rules")
+    effect = f"{preview['refused']:,} of {preview['requests']:,} requests in the last {duration(preview['seconds'])}"
+    return {
+        "summary": action.what,
+        "subjects": [_row(rule["kind"], rule["description"]) for rule in preview["rules"]],
+        "warnings": [f"this would have refused {effect}", *preview["warnings"]],
+    }
+
+
 def _recovery_plan(output: Data) -> Data:
     steps = output["steps"]
     return {
@@ -100,7 +119,7 @@ def _change_plan(output: Data) -> Data:
     }
 
 
-def _run_plan_command(program: tuple[str, ...], action: ActionRequest) -> Data:
+def _run_plan_command(program: tuple[str, ...], action: ActionRequest, expected_key: str = "steps") -> Data:
     command = [*program, *(word for word in action.argv("--plan", "--json") if word != "--yes")]
     try:
         result = subprocess.run(
@@ -113,6 +132,6 @@ def _run_plan_command(program: tuple[str, ...], action: ActionRequest) -> Data:
             f"trivet status {action.place.id}",
         ) from error
     output: Data = json.loads(result.stdout.splitlines()[-1]) if result.stdout else {}
-    if "steps" not in output:
+    if expected_key not in output:
         raise Refused(HTTPStatus.CONFLICT, *parse_error(result.stderr.splitlines(), result.returncode))
     return output

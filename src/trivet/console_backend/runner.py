@@ -9,6 +9,7 @@ from __future__ import annotations
 import fcntl
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -25,16 +26,29 @@ from trivet.push.activity import ACTIVITY_VARIABLE, DONE, FAILED, Record, save
 from trivet.text import read_lines
 
 MAX_ERROR_LENGTH = 500
+_ADDRESS = re.compile(r"(?i)[\da-f:]*::[\da-f:.]*|([\da-f]{1,4}:){6,7}[\da-f.]+|\d{1,3}(\.\d{1,3}){3}")
+
+
+def mask_addresses(text: str) -> str:
+    return _ADDRESS.sub("[address]", text)
 
 
 def start(
-    directory: Path, record: Record, command: Sequence[str], piped: str, *, scoped: bool, on_exit: Callable[[], None]
+    directory: Path,
+    record: Record,
+    command: Sequence[str],
+    piped: str,
+    *,
+    scoped: bool,
+    masked: bool,
+    on_exit: Callable[[], None],
 ) -> None:
     """Start a command as an activity, and return once it no longer depends on this process.
 
     Args:
         piped: Its standard input, which never appears on disk or in the process list.
         scoped: Run it in its own systemd scope.
+        masked: Keep IP addresses out of its log and its result, which viewers can read.
         on_exit: Called when it exits, if this process is still running.
     """
     scope = ["systemd-run", "--scope", "--quiet", "--collect", f"--unit=trivet-activity-{record.id}"] if scoped else []
@@ -44,7 +58,13 @@ def start(
         "NO_COLOR": "1",
         "PYTHONUNBUFFERED": "1",
     }
-    job = {"directory": str(directory), "record": asdict(record), "words": list(command), "piped": piped}
+    job = {
+        "directory": str(directory),
+        "record": asdict(record),
+        "words": list(command),
+        "piped": piped,
+        "masked": masked,
+    }
     directory.mkdir(parents=True, exist_ok=True, mode=0o700)
     with (directory / f"{record.id}.log").open("ab") as log:
         fcntl.flock(log, fcntl.LOCK_EX)
@@ -98,7 +118,8 @@ def main() -> None:
     with suppress(OSError):
         os.write(sys.stdout.fileno(), b"\n")
     assert command.stdout is not None
-    for line in read_lines(command.stdout):
+    lines = read_lines(command.stdout)
+    for line in map(mask_addresses, lines) if job.get("masked") else lines:
         last.append(line)
         with suppress(OSError):
             os.write(sys.stderr.fileno(), f"{line}\n".encode())

@@ -32,8 +32,8 @@ REOPEN_SECONDS = 900.0
 """Reload the inventory at least this often, because it may be dynamic."""
 RETRY_SECONDS = 15.0
 TICK_SECONDS = 0.5
-METRICS_CACHE_SECONDS = 10.0
-METRICS_LOCK_SECONDS = 60.0
+QUERY_CACHE_SECONDS = 10.0
+QUERY_LOCK_SECONDS = 60.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,8 +62,8 @@ class Watch:
         self._slow: dict[str, threading.Thread] = {}
         self._last_viewed = 0.0
         self._reader: ClusterReader | None = None
-        self._metrics_lock = threading.Lock()
-        self._metrics_cache: dict[tuple[str | int, ...], Reading] = {}
+        self._query_lock = threading.Lock()
+        self._query_cache: dict[tuple[str | int, ...], Reading] = {}
         self._closed = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
         self._thread.start()
@@ -81,22 +81,20 @@ class Watch:
             self._requested_journals.add(run["id"])
         return dict(cached.value) if cached.value else None
 
-    def query_metrics(self, *question: str | int) -> Data:
-        """Run a metrics query. Only one query at a time reaches the nodes, and results are cached briefly."""
-        if (reader := self._reader) is None or not self._metrics_lock.acquire(timeout=METRICS_LOCK_SECONDS):
+    def query(self, method: str, *arguments: str | int, cached: bool = True) -> Data:
+        """Call a method of the reader. Only one query at a time reaches the nodes, and results are cached briefly."""
+        if (reader := self._reader) is None or not self._query_lock.acquire(timeout=QUERY_LOCK_SECONDS):
             raise Refused(HTTPStatus.SERVICE_UNAVAILABLE, "the nodes cannot be queried right now", "reload the page")
         try:
-            self._metrics_cache = {
-                key: old for key, old in self._metrics_cache.items() if time.time() - old.at < METRICS_CACHE_SECONDS
+            self._query_cache = {
+                key: old for key, old in self._query_cache.items() if time.time() - old.at < QUERY_CACHE_SECONDS
             }
-            if question not in self._metrics_cache:
+            if (question := (method, *arguments)) not in self._query_cache or not cached:
                 self.looks += 1
-                self._metrics_cache[question] = Reading(
-                    reader.measured(str(question[0]), *question[1:]), at=time.time()
-                )
-            return dict(self._metrics_cache[question].value)
+                self._query_cache[question] = Reading(getattr(reader, method)(*arguments), at=time.time())
+            return dict(self._query_cache[question].value)
         finally:
-            self._metrics_lock.release()
+            self._query_lock.release()
 
     def refresh(self) -> None:
         """Schedule the slow topics to be read again, after a change."""

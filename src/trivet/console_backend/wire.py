@@ -11,7 +11,7 @@ from http.client import HTTPS_PORT
 from pathlib import Path
 from typing import Any
 
-from trivet.errors import TrivetError
+from trivet.errors import InputError, TrivetError
 
 Data = dict[str, Any]
 MAX_REQUEST_BYTES = 2**20
@@ -41,6 +41,12 @@ class Refused(TrivetError):
     def to_dict(self) -> Data:
         """Return the error body of the REST API."""
         return {"message": self.message, "next_command": self.next_command} | ({"plan": self.plan} if self.plan else {})
+
+
+def period_seconds(since: str) -> int:
+    if since not in PERIODS:
+        raise InputError(f"since must be one of: {', '.join(PERIODS)}")
+    return PERIODS[since]
 
 
 def origin(address: str) -> str:

@@ -4,14 +4,16 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 
-from trivet.model.action import FLAG, OUTPUT_OPTIONS, VALUE, Action, Argument, Form, Trait
+from trivet.model.action import DEFAULT_PATTERN, FLAG, OUTPUT_OPTIONS, VALUE, Action, Argument, Form, Trait
 from trivet.model.roles import ADMIN, CONTRIBUTOR, OPERATOR, VIEWER
 from trivet.model.size import SIZES
 from trivet.user_input import VARIABLE_NAME
 
 BRANCH, MERGE, ROLLBACK, RECOVER = "branch", "environment merge", "rollback", "recover"
 """The keys of ``ACTIONS`` that other modules refer to."""
+GUARD_PAGE = "guard"
 
 _YES = ("--yes",)
 _LOG_OPTIONS = {**OUTPUT_OPTIONS, "--lines": VALUE, "-n": VALUE, "--follow": FLAG, "-f": FLAG}
@@ -37,6 +39,19 @@ _RESTORE_ARGUMENTS = (
     Argument("into", "Into", "A new database or path, to keep the live data.", "--into", required=False, pattern=_PATH),
 )
 
+_LINE = r"[^\x00-\x1f\x7f-\x9f]+"
+"""Matches one line of text. The guard's commands validate it further."""
+_NETWORKS_HELP = "Addresses or networks, separated by commas."
+_NETWORKS = Argument("networks", "Networks", _NETWORKS_HELP, pattern=_LINE, longest=4000)
+_ALLOW = replace(_NETWORKS, name="allow", label="Allowed networks", option="--allow")
+_GUARDED_PATH = Argument("path", "Path", "Such as /rest/V1/customers. * stands for any text.", "--path", pattern=_LINE)
+_RULE = Argument("rule", "Rule", "Its ID, such as block-4.")
+_FOR = Argument("for", "Expire after", "Such as 2h or 7d.", "--for", required=False, pattern=_LINE)
+_REASON = Argument("reason", "Reason", "A note for the list of rules.", "--reason", required=False, pattern=_LINE)
+_WATCH = Argument("watch", "Only count the requests", "", "--watch", required=False, flag=True)
+_ENFORCE = Argument("enforce", "Enforce", "Otherwise it only counts requests.", "--enforce", required=False, flag=True)
+_FORCE = Argument("force", "Force", "Even if it blocks ordinary customers.", "--force", required=False, flag=True)
+
 
 def _cluster_action(role: str, form: Form, added: tuple[str, ...] = _YES) -> Action:
     return Action(role, added=added, cluster=True, form=form)
@@ -44,6 +59,12 @@ def _cluster_action(role: str, form: Form, added: tuple[str, ...] = _YES) -> Act
 
 def _rollout_action(slug: str, title: str, summary: str, precondition: Trait, *arguments: Argument) -> Action:
     return _cluster_action(OPERATOR, Form(slug, title, summary, precondition, arguments, "changes", planned=True))
+
+
+def _guard_action(verb: str, title: str, summary: str, *arguments: Argument, planned: bool = True) -> dict[str, Action]:
+    """The role is admin, because an operator's action may have to wait for a second operator."""
+    form = Form(f"guard-{verb}", title, summary, Trait.CLUSTER, arguments, GUARD_PAGE, planned)
+    return {f"guard {verb}": _cluster_action(ADMIN, form, _YES if planned else ())}
 
 
 ACTIONS: Mapping[str, Action] = {
@@ -293,6 +314,71 @@ ACTIONS: Mapping[str, Action] = {
         Form("recover", "Recover", "Run the agents' repairs now.", Trait.CLUSTER, page="changes", planned=True),
         added=(),
     ),
+    **_guard_action(
+        "block",
+        "Block",
+        "Answer 403 to networks, or to a user agent.",
+        replace(_NETWORKS, required=False),
+        Argument("agent", "User agent", "Any part of it.", "--agent", required=False, pattern=_LINE),
+        *(_FOR, _REASON, _WATCH, _FORCE),
+    ),
+    **_guard_action(
+        "trust",
+        "Trust",
+        "Exempt networks from blocks, limits and the password.",
+        *(_NETWORKS, _FOR, _REASON),
+        planned=False,
+    ),
+    **_guard_action(
+        "deny",
+        "Deny a path",
+        "Answer 403 to everybody for a path and those below it.",
+        _GUARDED_PATH,
+        Argument("method", "Methods", "Such as POST,PUT. Empty for all.", "--method", required=False, pattern=_LINE),
+        *(_FOR, _REASON, _WATCH, _FORCE),
+    ),
+    **_guard_action(
+        "limit",
+        "Set a limit",
+        "Answer 429 to requests above a rate.",
+        Argument("name", "Limit", choices=("payment", "login", "filter", "bots", "anonymous")),
+        Argument("rate", "Rate", "Such as 10/10m. Leave empty to keep it.", required=False, pattern=_LINE),
+        *(_FOR, _ENFORCE),
+    ),
+    **_guard_action("bots", "Limit bots", "Set the limits bots, filter and anonymous together.", _FOR, _ENFORCE),
+    **_guard_action(
+        "admin",
+        "Restrict the admin panel",
+        "Allow only these networks to the admin panel. This replaces the list.",
+        _ALLOW,
+        replace(_GUARDED_PATH, help="An admin path that env.php does not name.", required=False),
+        *(_FOR, _WATCH, _FORCE),
+    ),
+    **_guard_action(
+        "password",
+        "Require a password",
+        "Require a password for the whole site. This ends all earlier logins.",
+        Argument("password", "Password", "One line.", piped=True),
+        replace(_GUARDED_PATH, name="except", label="Except for the path", option="--except", required=False),
+        *(_FOR, _WATCH),
+    ),
+    **_guard_action(
+        "maintenance",
+        "Show the maintenance page",
+        "Answer 503 to everybody but the allowed networks, until the rule expires or is removed.",
+        *(replace(_ALLOW, required=False), _FOR, _WATCH),
+    ),
+    **_guard_action(
+        "enforce",
+        "Enforce a rule",
+        "Let a rule that only counts refuse requests.",
+        replace(_RULE, help="The ID of a rule that only counts.", pattern=f"(?!(?i:trust)){DEFAULT_PATTERN}"),
+        *(_FOR, _FORCE),
+    ),
+    **_guard_action(
+        "remove", "Remove a rule", "A limit returns to its default, and only counts.", _RULE, planned=False
+    ),
+    **_guard_action("undo", "Undo", "Return to the rules before the last change.", planned=False),
 }
 """Actions by command name."""
 
