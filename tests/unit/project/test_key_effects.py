@@ -318,6 +318,7 @@ CASES: dict[str, dict[str, Case]] = {
         "applications.*.stores": Case({"outlet.{default}": "outlet"}),
         "applications.*.nodejs": Case("20", built),
         "applications.*.public": Case(["/feeds/"], before={("bin/magento", "makes it a Magento"): 1}),
+        "applications.*.hotfixes": Case(["SessionReaper"], lambda project, _folder: project.own("shop").hotfixes),
     },
     CLEANING: {
         "like": Case("magento", sanitized),

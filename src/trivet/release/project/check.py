@@ -34,6 +34,7 @@ from trivet.release.project.shop.files import Files
 from trivet.release.project.shop.packages import Packages, read_packages
 from trivet.release.project.shop.repository import check_repository, complete_application, uses_recipe
 from trivet.release.project.shop.requirements import Requirements
+from trivet.release.project.shop.vulnerabilities import check_advisories
 from trivet.release.project.solr import Core, read_cores
 from trivet.release.project.stages import check_stages
 from trivet.release.project.target import Target
@@ -159,6 +160,7 @@ def check(
             packages[application.name] = required
             if not target.is_built:
                 check_repository(applications[index], files, required, report)
+                check_advisories(application, files, settings[application.name].hotfixes, report)
     routes = resolve_routes(routes, domains, environment)
     _check_stores(settings, routes, report)
     return Project(

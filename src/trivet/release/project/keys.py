@@ -280,6 +280,7 @@ TRIVET_APPLICATION = (
     Key("stores", "built-in recipe: store view code by host name; `website:CODE` for a website"),
     Key("env", "built-in recipe: values that are merged into `env.php` last"),
     Key("public", "URL path prefixes to serve although Magento treats them as private", refused="`/`, a pattern"),
+    Key("hotfixes", "security advisories whose hotfix is applied, so that they cause no warning"),
 )
 
 CLEANING = (

@@ -10,6 +10,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
+from trivet.errors import InputError
+from trivet.model.advisories import find_advisory
 from trivet.node.specs.magento import STATIC_AUTO, STATIC_ON_DEPLOY
 from trivet.release.project.findings import Report, did_you_mean, unknown
 from trivet.release.project.keys import TRIVET_APPLICATION, TRIVET_YAML
@@ -40,6 +42,7 @@ class TrivetSettings:
         stores: ``CODE``, ``store:CODE`` or ``website:CODE`` by host name, written as in the routes.
         env: values that the built-in recipe merges into ``env.php``.
         public: prefixes of URL paths that are exempt from the rules for a Magento's private files.
+        hotfixes: ids of the security advisories whose hotfix is applied.
     """
 
     health_page: str = "/health_check.php"
@@ -50,6 +53,7 @@ class TrivetSettings:
     stores: Mapping[str, str] = field(default_factory=dict)
     env: Mapping[str, Any] = field(default_factory=dict)
     public: tuple[str, ...] = ()
+    hotfixes: tuple[str, ...] = ()
 
     @property
     def hold_command(self) -> str | None:
@@ -57,7 +61,7 @@ class TrivetSettings:
         return None if self.hold in HOLD_MODES else self.hold
 
     def to_dict(self) -> dict[str, Any]:
-        return {**asdict(self), "warm_up": list(self.warm_up), "public": list(self.public)}
+        return {name: list(value) if isinstance(value, tuple) else value for name, value in asdict(self).items()}
 
 
 def read_trivet_yaml(table: Table | None, applications: Sequence[str], report: Report) -> dict[str, TrivetSettings]:
@@ -87,6 +91,7 @@ def _read_settings(section: Section) -> TrivetSettings:
         stores=_read_stores(section.section("stores")),
         env=_read_env(section.section("env")),
         public=section.texts("public"),
+        hotfixes=_read_hotfixes(section),
     )
     for prefix in settings.public:
         if not re.fullmatch(r"/[^\x00-\x1f\x7f*?]+", prefix):
@@ -102,6 +107,19 @@ def _read_settings(section: Section) -> TrivetSettings:
     if (problem := _hold_error(settings.hold)) is not None:
         section.error("hold", problem)
     return settings
+
+
+def _read_hotfixes(section: Section) -> tuple[str, ...]:
+    """Report every mistake as a warning: the list only silences warnings, so it must not stop a deploy."""
+    warnings = section.report.warnings
+    lenient = Section(section.table, FILE, Report(errors=warnings, warnings=warnings), section.path)
+    ids = []
+    for name in lenient.texts("hotfixes"):
+        try:
+            ids.append(find_advisory(name).id)
+        except InputError as error:
+            section.warning("hotfixes", error.message)
+    return tuple(ids)
 
 
 def _read_stores(section: Section) -> dict[str, str]:

@@ -94,8 +94,8 @@ def read_packages(files: Files) -> Packages:
 
 def is_vendored(files: Files) -> bool:
     """Return whether ``vendor/`` is committed with every locked package at its locked version."""
-    locked = _versions(files.document(LOCK))
-    return bool(locked) and locked <= _versions(files.document(INSTALLED))
+    locked = locked_versions(files.document(LOCK))
+    return bool(locked) and locked <= locked_versions(files.document(INSTALLED))
 
 
 def hosts_with_credentials(auth: Mapping[str, Any]) -> set[str]:
@@ -103,7 +103,8 @@ def hosts_with_credentials(auth: Mapping[str, Any]) -> set[str]:
     return {host for method in auth.values() for host in as_dict(method)}
 
 
-def _versions(document: Mapping[str, Any]) -> set[tuple[str, str]]:
+def locked_versions(document: Mapping[str, Any]) -> set[tuple[str, str]]:
+    """Return the name and version of each package."""
     return {(str(item.get("name")), str(item.get("version"))) for item in child_objects(document.get("packages"))}
 
 
