@@ -11,6 +11,7 @@ haproxy_certificate_renewal_days: "{{ lookup('trivet.commerce.contract', 'haprox
 haproxy_redirect_to_https: "{{ haproxy_certificate | length > 0 }}"
 haproxy_hsts_seconds: "{{ 31536000 if haproxy_certificate else 0 }}"
 haproxy_compress_for_other_sites: false
+haproxy_site_password: ""
 haproxy_cache_bypass_paths: [/static/, /media/, /rest/, /soap/, /downloadable/download/]
 
 haproxy_cdn_networks: []

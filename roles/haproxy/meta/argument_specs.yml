@@ -42,6 +42,11 @@ argument_specs:
         description: Compress responses to cross-site requests, which allows BREACH attacks. Enable it if a CDN on another domain fetches files.
         type: bool
         default: false
+      haproxy_site_password:
+        description: First password for visitors, 8 to 200 printable characters. Ignored once the guard has rules; then use C(trivet guard password).
+        type: str
+        no_log: true
+        default: ""
       haproxy_cache_bypass_paths:
         description: Path prefixes that bypass the page cache. Use only for files, because pages would lack their ESI fragments.
         type: list

@@ -12,7 +12,7 @@
       haproxy_maxconn must be at least haproxy_web_server_maxconn, and haproxy_silent_node_seconds must be between 2 and 120
     quiet: true
 
-- name: Validate HAProxy's page cache and CDN settings
+- name: Validate HAProxy's page cache, CDN and site password settings
   ansible.builtin.assert:
     that: __haproxy_complaints == []
     fail_msg: "{{ __haproxy_complaints | join('; ') }}"

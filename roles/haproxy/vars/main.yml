@@ -32,6 +32,8 @@ __haproxy_checks:
     message: haproxy_cdn_client_header and haproxy_cdn_protocol_header must be header names
   - passes: "{{ haproxy_cdn_secrets | reject('match', __haproxy_secret_pattern) | list == [] }}"
     message: haproxy_cdn_secrets must be a list of secrets with at least 16 ASCII characters each
+  - passes: "{{ not haproxy_site_password or (8 <= haproxy_site_password | string | length <= 200 and (haproxy_site_password | string).isprintable()) }}"
+    message: haproxy_site_password must have 8 to 200 printable characters
   - passes: "{{ lookup('trivet.commerce.contract', 'cache_enabled') or not lookup('trivet.commerce.contract', 'edge_enabled') }}"
     message: edge_enabled needs cache_enabled
 __haproxy_complaints: "{{ __haproxy_checks | rejectattr('passes') | map(attribute='message') | list }}"

@@ -103,6 +103,13 @@ def init(
             "S3 keys are read from a prompt, or from $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY.",
         ),
     ] = None,
+    site_password: Annotated[
+        bool,
+        typer.Option(
+            "--site-password",
+            help="Outside production: require a password of visitors. It is read from a prompt, or stdin's first line.",
+        ),
+    ] = False,
 ) -> None:
     """Create the inventory of a new environment.
 
@@ -115,6 +122,10 @@ def init(
     """
     output = Output(json)
     interactive = sys.stdin.isatty() and not json
+    if kind is EnvironmentKind.PRODUCTION:
+        _reject_options({"--site-password": site_password}, "requires --kind staging or --kind integration")
+    # A command that needs no other answer may be part of a script, even on a terminal.
+    has_questions = interactive and not (domain and (node or provider) and (search_packages or search_key))
     platform = inventory_settings(project, release=release)
     from_options = InventoryRequest(
         kind=kind,
@@ -131,6 +142,7 @@ def init(
         variables={**platform, **_search_source_variables(search_packages, search_key, search_fingerprint)},
         balancers=balancer or (),
         balancer_networks=balancer_network or (),
+        site_password=_read_site_password() if site_password and not interactive else "",
     )
 
     def complete_request() -> InventoryRequest:
@@ -141,6 +153,8 @@ def init(
             mail_user,
         )
         request = replace(request, backup=_read_backup_store(backup_store, interactive, request.kind))
+        if (has_questions or (interactive and site_password)) and kind is not EnvironmentKind.PRODUCTION and not plan:
+            request = _prompt_site_password(request, is_required=site_password)
         if provider and request.backup.machine:
             raise InputError("with --provider, the backup repository must be an S3 bucket or a REST server")
         if provider and (warning := blocked_port(provider, request.variables)):
@@ -278,6 +292,22 @@ def _read_backup_store(location: str | None, interactive: bool, kind: Environmen
             raise InputError(f"the backup repository requires ${name}", "trivet init --help")
         credentials[name] = value
     return replace(store, credentials=credentials)
+
+
+def _read_site_password() -> str:
+    if not (password := read_secret_line(sys.stdin.buffer)):
+        raise InputError("--site-password needs a password: pass it on standard input", "trivet init --help")
+    return password
+
+
+def _prompt_site_password(request: InventoryRequest, *, is_required: bool) -> InventoryRequest:
+    question = "Password that visitors must enter" + ("" if is_required else " (empty: none)")
+    while True:
+        answer = typer.prompt(question, None if is_required else "", hide_input=True, show_default=False)
+        try:
+            return replace(request, site_password=answer)
+        except InputError as error:
+            typer.echo(error.message, err=True)
 
 
 def _read_mail_password(interactive: bool, request: InventoryRequest) -> str:

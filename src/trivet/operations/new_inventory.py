@@ -16,14 +16,19 @@ from typing import Any
 
 from trivet.errors import InputError
 from trivet.machines.ansible import load_environment
+from trivet.machines.ansible.secrets import write_vault
+from trivet.machines.ansible.yaml_writer import Literal
 from trivet.model import Environment
+from trivet.node.specs.guard import NOINDEX
 from trivet.operations.backup_store import SECRETS_FILE, BackupStore
+from trivet.operations.guard.inputs import check_password
 from trivet.operations.mail import PASSWORD_FILE, relay_user, store_password
 from trivet.paths import shop_directory
 from trivet.user_input import is_host, is_ipv4, parse_host
 
 NAME_PATTERN = re.compile(r"[a-z0-9](?:[a-z0-9-]{0,40}[a-z0-9])?")
 """A valid prefix for machine names. DNS and Debian do not allow underscores."""
+SITE_PASSWORD, SITE_PASSWORD_FILE = "haproxy_site_password", "group_vars/all/site_password.yml"
 
 
 class EnvironmentKind(StrEnum):
@@ -91,6 +96,7 @@ class InventoryRequest:
         balancers: The public addresses of a load balancer, instead of gateways.
         balancer_networks: The networks that the load balancer connects from.
         rented: None for existing machines. Otherwise ``nodes`` are the private addresses of the machines to create.
+        site_password: What visitors must enter from the first converge on. Not for production.
     """
 
     kind: EnvironmentKind
@@ -109,6 +115,13 @@ class InventoryRequest:
     balancer_networks: Sequence[str] = ()
     rented: ProviderSettings | None = None
     backup: BackupStore = field(default_factory=BackupStore)
+    site_password: str = field(default="", repr=False)
+
+    def __post_init__(self) -> None:
+        if self.site_password:
+            if self.kind is EnvironmentKind.PRODUCTION:
+                raise InputError("a new production environment cannot have a site password")
+            check_password(self.site_password)
 
 
 def new_inventory(directory: Path, request: InventoryRequest) -> Environment:
@@ -130,6 +143,8 @@ def new_inventory(directory: Path, request: InventoryRequest) -> Environment:
             request.backup.write_secrets(load_environment(str(new)))
         except InputError as error:
             raise InputError(error.message.replace(f"{new.resolve()}: ", ""), error.next_command) from error
+        if request.site_password:
+            write_vault(new / SITE_PASSWORD_FILE, {SITE_PASSWORD: Literal(request.site_password)})
         if directory.exists():
             directory.rmdir()
         shutil.move(new, directory)
@@ -153,6 +168,8 @@ def inventory_files(request: InventoryRequest) -> dict[str, str]:
         secrets[str(PASSWORD_FILE)] = "the password of the mail relay, encrypted"
     if request.backup.repository:
         secrets[str(SECRETS_FILE)] = "the credentials of the backup repository, if any, encrypted"
+    if request.site_password:
+        secrets[SITE_PASSWORD_FILE] = "the first site password, encrypted"
     ignored = "".join(f"/{path}\n" for path in ("group_vars/all/secrets.yml", *secrets))
     rows = "".join(
         f"| `{path}` | {description}, not in Git: **back it up** |\n" for path, description in secrets.items()
@@ -266,6 +283,7 @@ def _environment_file(request: InventoryRequest) -> str:
         way=ingress,
         provider=_yaml_lines({"trivet_provider": rented.provider, **rented.settings} if rented else OWN_MACHINES),
         login=_yaml_lines({**login, **(rented.login if rented else {})}),
+        noindex="# " if request.kind is EnvironmentKind.PRODUCTION or NOINDEX.name in request.variables else "",
         cache="" if request.shop is Shop.MAGENTO and "cache_enabled" not in request.variables else "# ",
         further=_yaml_lines({**request.backup.variables, **request.variables}) or "{}",
     ).replace("\n{}\n", "\n")
@@ -333,6 +351,8 @@ trivet_environment: {name}
 trivet_branch: {branch}
 # Host names that customers use, the main one first.
 trivet_domains: {domains}
+# Asks search engines not to index any page. Never set it on a live shop.
+{noindex}trivet_noindex: true
 # Total CPUs of the nodes: 6, 12, 24, 48 or 96.
 trivet_size: {size}
 {way}

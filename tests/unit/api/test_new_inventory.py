@@ -10,6 +10,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+import yaml
 
 from trivet.errors import InputError
 from trivet.machines.ansible import load_environment
@@ -22,7 +23,7 @@ from trivet.node.specs.backup import NO_BACKUPS
 from trivet.node.status.assess import assess
 from trivet.operations.backup_store import BackupStore
 from trivet.operations.mail import relay_variables, store_password
-from trivet.operations.new_inventory import EnvironmentKind, InventoryRequest, Shop, new_inventory
+from trivet.operations.new_inventory import EnvironmentKind, InventoryRequest, Shop, inventory_files, new_inventory
 from trivet.release.runtime.mail import relay_address
 
 pytestmark = pytest.mark.slow
@@ -197,3 +198,23 @@ def test_doctor_and_status_note_a_production_without_backups(folder: Path) -> No
     assert [(item.reason, item.stops) for item in rules.check_backups(rules.Site(found))] == [(NO_BACKUPS, False)]
     assert NO_BACKUPS in [item.reason for item in assess(desired_state(found), {}).notes]
     assert not new_inventory(folder.with_name("staging"), replace(THREE, kind=EnvironmentKind.STAGING)).lacks_backups
+
+
+@pytest.mark.parametrize("kind", EnvironmentKind)
+def test_only_production_may_be_indexed(kind: EnvironmentKind) -> None:
+    files = inventory_files(replace(THREE, kind=kind))
+    expected = None if kind is EnvironmentKind.PRODUCTION else True
+    assert yaml.safe_load(files["group_vars/all/environment.yml"]).get("trivet_noindex") is expected
+    assert "site_password" not in "".join(files.values())
+
+
+def test_site_password_is_encrypted_and_not_for_production(folder: Path) -> None:
+    password = "p{{7}}q ä 'visitors'"
+    with pytest.raises(InputError, match="production"):
+        replace(THREE, site_password=password)
+    request = replace(THREE, kind=EnvironmentKind.STAGING, site_password=password)
+    found = new_inventory(folder, request)
+    assert str(found.variables["haproxy_site_password"]) == password and found.variables["trivet_noindex"] is True
+    assert "/group_vars/all/site_password.yml\n" in (folder / ".gitignore").read_text()
+    texts = [repr(request), *(path.read_text() for path in folder.rglob("*") if path.is_file())]
+    assert not [text for text in texts if "'visitors" in text]
