@@ -18,3 +18,6 @@ agent_channel_secret: "{{ trivet_secrets.agent_channel_secret }}"
 agent_alert_receivers: []
 agent_alert_command: []
 agent_alert_webhook: ""
+
+agent_integrity_ignored: [app/etc, generated, pub/static, var/cache, var/di, var/generation, var/view_preprocessed]
+agent_payment_alert_attempts: 200

@@ -87,6 +87,15 @@ argument_specs:
         type: str
         no_log: true
         default: ""
+      agent_integrity_ignored:
+        description: Folders, relative to the application's root, in which new script files raise no alert.
+        type: list
+        elements: str
+        default: [app/etc, generated, pub/static, var/cache, var/di, var/generation, var/view_preprocessed]
+      agent_payment_alert_attempts:
+        description: Alert when all nodes together get more payment attempts in ten minutes. 0 turns the alert off.
+        type: int
+        default: 200
   validate:
     short_description: Validate the role's variables without changing anything
     options: *options

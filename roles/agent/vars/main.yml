@@ -13,6 +13,8 @@ __agent_files:
   - {src: trivet-agent.service.j2, dest: /etc/systemd/system/trivet-agent.service}
   - {src: trivet-flags-expire.service.j2, dest: /etc/systemd/system/trivet-flags-expire.service}
   - {src: trivet-flags-expire.timer.j2, dest: /etc/systemd/system/trivet-flags-expire.timer}
+  - {src: trivet-integrity.service.j2, dest: /etc/systemd/system/trivet-integrity.service}
+  - {src: trivet-integrity.timer.j2, dest: /etc/systemd/system/trivet-integrity.timer}
   - {src: heal.json.j2, dest: /etc/trivet/heal.json, mode: "0600", validate: python3 -m json.tool %s /dev/null}
   - {src: trivet-heal.service.j2, dest: /etc/systemd/system/trivet-heal.service}
 

@@ -47,6 +47,7 @@ MODULES = {
     "cache": "services.cache.command",
     "edge": "services.edge.command",
     "guard": "agent.guard",
+    "integrity": "agent.integrity",
     "release": "services.application.command",
     "cron": "services.application.cron.command",
     "housekeeping": "services.application.housekeeping",
