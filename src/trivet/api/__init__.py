@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from trivet.api.environment import Environment
     from trivet.api.grid import Branch, Grid
     from trivet.api.guard import Guard
+    from trivet.api.integrity import Integrity
     from trivet.api.lab import Lab
     from trivet.api.monitoring import Cache, Metrics
     from trivet.chaos import run_chaos
@@ -50,6 +51,7 @@ __all__ = [
     "Environment",
     "Grid",
     "Guard",
+    "Integrity",
     "Lab",
     "Magento",
     "Metrics",

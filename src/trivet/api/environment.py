@@ -17,7 +17,7 @@ from trivet import api, model, operations
 from trivet.api import types
 
 if TYPE_CHECKING:
-    from trivet.api import Cache, Crons, Database, Guard, Magento, Metrics, Mounts, Variables
+    from trivet.api import Cache, Crons, Database, Guard, Integrity, Magento, Metrics, Mounts, Variables
 
 Result = TypeVar("Result")
 
@@ -252,6 +252,11 @@ class Environment:
     def guard(self) -> Guard:
         """The rules that block and limit requests."""
         return api.Guard(self)
+
+    @property
+    def integrity(self) -> Integrity:
+        """New administrators, triggers and scripts, which may be signs of a break-in."""
+        return api.Integrity(self)
 
     @property
     def metrics(self) -> Metrics:

@@ -59,6 +59,7 @@ if TYPE_CHECKING:
     from trivet.operations.events import Timeline
     from trivet.operations.grid import DataLossError
     from trivet.operations.guard.changes import GuardChange, GuardOptions
+    from trivet.operations.guard.integrity import IntegrityChange, IntegrityReport
     from trivet.operations.guard.reports import (
         GuardCount,
         GuardDecision,
@@ -112,6 +113,8 @@ __all__ = [
     "GuardRules",
     "GuardTraffic",
     "HealthReport",
+    "IntegrityChange",
+    "IntegrityReport",
     "InventoryRequest",
     "LabStatus",
     "LeaseEvent",

@@ -65,7 +65,7 @@ COMMANDS = {
     "variable": Command(APPLICATION, "variable.app"),
     "cron": Command(APPLICATION, "cron.app"),
     "cache": Command(APPLICATION, "cache.app"),
-    "guard": Command(APPLICATION, "guard.app"),
+    "guard": Command(APPLICATION, "guard.app", {"changes": "guard_changes.changes", "accept": "guard_changes.accept"}),
     "magento": Command(APPLICATION, "magento.app"),
     "restore": Command(DATA, "restore.restore"),
     "sync": Command(DATA, "sync.synchronize"),
