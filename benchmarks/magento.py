@@ -16,6 +16,7 @@ import uuid
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+from guard import measure_crawl, measure_rules
 from measuring import Row, run, seconds
 
 from trivet.containers.machine import install_packages
@@ -166,4 +167,9 @@ def measure_request(lab: LabState) -> Iterator[Row]:
         yield Row(f"uncached request: {what}", trivet / plain, 1.1, *baseline, "×", f"{trivet * 1000:.0f} ms")
 
 
-MEASUREMENTS: dict[str, Callable[[LabState], Iterator[Row]]] = {"request": measure_request, "push": measure_push}
+MEASUREMENTS: dict[str, Callable[[LabState], Iterator[Row]]] = {
+    "request": measure_request,
+    "push": measure_push,
+    "rules": measure_rules,
+    "crawl": measure_crawl,
+}

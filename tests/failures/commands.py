@@ -11,10 +11,13 @@ import subprocess
 import threading
 import time
 from collections.abc import Callable, Mapping
+from contextlib import closing
+from http.client import HTTPConnection
 from typing import Any
 
 from trivet.api import Environment, measured
 from trivet.changes.report.summary import summarize_probe
+from trivet.machines.lab import LabState
 from trivet.operations.load_test import REQUEST_TIMEOUT_SECONDS
 from trivet.probe import ProbeReport
 from trivet.results import ResultKind, save_results
@@ -31,6 +34,23 @@ def trivet(*words: str, timeout: float = 900) -> subprocess.CompletedProcess[str
     )
     assert result.returncode == 0, f"trivet {' '.join(words)}: {result.returncode}\n{result.stdout}\n{result.stderr}"
     return result
+
+
+def trivet_json(*words: str, code: int = 0) -> Any:
+    """Run a command with `--json`, which must exit with the code, and return its last line."""
+    result = subprocess.run(["trivet", *words, "--json"], capture_output=True, text=True, timeout=120)
+    assert result.returncode == code, f"trivet {' '.join(words)}: {result.returncode}\n{result.stdout}\n{result.stderr}"
+    return json.loads(result.stdout.splitlines()[-1])
+
+
+def page_statuses(lab: LabState, path: str) -> set[int]:
+    """Request a path once at every gateway address."""
+    statuses = set()
+    for address in lab.gateways:
+        with closing(HTTPConnection(address, timeout=10)) as connection:
+            connection.request("GET", path)
+            statuses.add(connection.getresponse().status)
+    return statuses
 
 
 def healthy(env: str) -> bool:

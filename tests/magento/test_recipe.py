@@ -172,6 +172,16 @@ def test_a_php_setting_turns_preloading_off(lab: ShopLab) -> None:
     assert not page(lab)["preloaded"]
 
 
+def test_the_admin_list_follows_a_changed_admin_path(lab: ShopLab) -> None:
+    trivet("guard", "admin", lab.name, "--allow", "198.51.100.7", "--yes")
+    assert lab.request(f"/{page(lab)['env']['backend']['frontName']}/").status == 403
+    trivet("variable", "set", lab.name, "ADMIN_URL", "back_office")
+    lab.change("redeploy")
+    assert lab.request("/back_office/").status == 403
+    trivet("guard", "remove", lab.name, "admin")
+    assert lab.request("/back_office/").status == 200
+
+
 def test_the_cron_runs(lab: ShopLab) -> None:
     wait_for(lambda: "cron:run" in page(lab)["calls"], 150, "cron:run")
 

@@ -12,6 +12,7 @@ import urllib.request
 
 from testinfra.host import Host
 
+from tests.failures.commands import page_statuses, trivet_json
 from trivet.machines.lab import LabState
 
 BACK_SECONDS = 180
@@ -53,6 +54,8 @@ def test_shop_survives_a_lost_node_which_rejoins_by_ist(nodes: list[Host], lab: 
         assert all(answers(address) for address in lab.gateways)
         # Without missed writes, a member rejoins with no state transfer.
         nodes[0].check_output(f"mariadb -e {shlex.quote(WRITTEN_MEANWHILE)}")
+        change = trivet_json("guard", "deny", lab.name, "--path", "/marker/missed", "--yes")
+        assert list(change["problems"]) == [lost.name] and page_statuses(lab, "/marker/missed") == {403}
         code, report = status(lab)
         assert code == 2
         assert lost.name in json.dumps(report["findings"])
@@ -64,6 +67,10 @@ def test_shop_survives_a_lost_node_which_rejoins_by_ist(nodes: list[Host], lab: 
     finally:
         subprocess.run(["incus", "start", lost.name], check=True, timeout=60)
     assert wait_until(lambda: status(lab)[0] == 0, BACK_SECONDS), status(lab)[1]
+    # HAProxy's own start has fetched the rule, before it served a request.
+    assert f'"version": {change["version"]}' in nodes[1].check_output("journalctl -b -u haproxy -o cat")
+    assert page_statuses(lab, "/marker/missed") == {403}
+    trivet_json("guard", "undo", lab.name)
     assert nodes[1].check_output("mariadb -N -B -e 'SELECT COUNT(*) FROM missed.row_'") == "2"
     nodes[0].check_output("mariadb -e 'DROP DATABASE missed'")
     # Only MariaDB's transfer script logs the kind of transfer ("SST received" appears in both cases). Its process

@@ -9,9 +9,10 @@ import pytest
 from testinfra.host import Host
 
 from tests.deploying import RATE
+from tests.failures.commands import page_statuses
 from trivet.api import Environment, measured
 from trivet.changes.run.directories import reports_directory
-from trivet.changes.run.events import Progressed
+from trivet.changes.run.events import Progressed, StepEnded
 from trivet.machines.lab import Lab, LabState
 from trivet.node.specs.sizing import sizing
 from trivet.paths import state_directory
@@ -23,17 +24,24 @@ LEAST_REQUESTS = 60 * RATE
 
 def test_upscale_under_load(lab: LabState, nodes: list[Host]) -> None:
     """Two nodes need no playbook. The third has a changed file, so Ansible configures it."""
-    environment, events = Environment.load(lab.name), []
+    environment, events, changes = Environment.load(lab.name), [], []
     nodes[1].check_output("echo '# edited' >>/etc/nginx/nginx.conf")
 
     def listen(event) -> None:
         print(event)
         events.append(event)
+        # A rule needs no lease, and reaches the node that is out when it returns.
+        if isinstance(event, StepEnded) and event.step == "stop" and not changes:
+            changes.append(environment.guard.deny(["/marker/resizing"]))
+            assert page_statuses(lab, "/marker/resizing") == {403}
 
     report, rollout = measured(
         environment.description, RATE, lambda listener: environment.upscale("12", listener=listener), listener=listen
     )
     (state_directory() / lab.name / "rotation-report.json").write_text(json.dumps(report.to_json()))
+    assert len(changes) == 1 and not environment.guard.rules().problems
+    assert page_statuses(lab, "/marker/resizing") == {403}
+    environment.guard.undo()
     assert report.total.failures == 0, report.failures
     assert report.total.requests >= LEAST_REQUESTS
     assert report.orders.acknowledged > 0

@@ -133,7 +133,9 @@ class Guard:
     def enforce(self, rule: str, *, options: types.GuardOptions = PERMANENT) -> types.GuardChange:
         """Let a rule that only counts refuse requests."""
         with changes.editing(self._environment.description) as editor:
-            return editor.add([replace(editor.find(rule), enforce=True)], options)
+            if (watched := editor.find(rule)).enforce:
+                raise InputError(f"{watched.id} is enforced already")
+            return editor.add([replace(watched, enforce=True)], options)
 
     def remove(self, *rules: str) -> types.GuardChange:
         """Remove rules by ID. A limit returns to its default, and only counts."""

@@ -259,6 +259,26 @@ def application(trivet, programs, server):
 
 
 @section
+def guard(trivet, programs, server):
+    request = "0b5e7a52-6f0c-4c51-9d0e-3f1f6f3f6f0a"
+    fields = f"guard;198.51.100.7;;;block-1;;{request};;;;curl"
+    line = f'1.0 shop-1 haproxy[1]: 198.51.100.7:1 [1] public web/a 0/0 403 1 {{{fields}}} "GET / HTTP/1.1"\n'
+    with replying(programs, "^journalctl", line):
+        trivet("guard block shop 198.51.100.7 --plan --json")
+        trivet("guard block shop 0.0.0.0/0 --yes --json", "it would block everybody")
+        for command in (
+            *("block shop 198.51.100.7 --for 1h", "deny shop --path /a --method POST", "advisory shop CVE-2025-54236"),
+            *("limit shop payment 5/m --enforce", "bots shop", "enforce shop bots", "maintenance shop"),
+            "admin shop --allow 198.51.100.8 --path /office",
+        ):
+            trivet(f"guard {command} --yes --json")
+        for command in ("trust shop 198.51.100.8", "list shop", "top shop", f"why shop {request}"):
+            trivet(f"guard {command} --json")
+        trivet("guard remove shop maintenance --json")
+        trivet("guard undo shop --json")
+
+
+@section
 def data(trivet, programs, server):
     trivet("db sql test 'SELECT 1'")
     trivet("db dump test --file dump.sql --json")
@@ -407,6 +427,8 @@ def console(trivet, programs, server):
         api("GET /environments/unknown")
         api("GET /metrics/shop")
         api("GET /metrics/shop?route=cms_index_index")
+        api("GET /guard/shop")
+        api("GET /guard/shop/top")
         api("GET /activities")
         with replying(programs, "restart .*--plan", lambda: trivet.run("restart shop --all --plan --json")[1]):
             api("POST /environments/shop/restart", "without the digest of the plan")
