@@ -52,6 +52,7 @@ LAB_MANAGED_VARIABLES = (
     MODE.name,
     NETWORKS,
     "edge_origin_addresses",
+    "haproxy_site_password",
     "inventory_dir",
     "inventory_file",
     "trivet_address",

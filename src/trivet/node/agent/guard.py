@@ -59,8 +59,9 @@ def run_sync(_args: argparse.Namespace, config: Config) -> Response:
 def run_seed(_args: argparse.Namespace, config: Config) -> Response:
     guard_sync.fetch(node := NodeConfig.from_mapping(config))
     rules = (password_rule(sys.stdin.read().rstrip("\n")),)
+    # A negative time loses against any version 1 that the unreachable nodes may have.
     changed = store.save(
-        RuleSet(environment=node.environment, version=1, changed=time.time(), rules=rules), is_first=True
+        RuleSet(environment=node.environment, version=1, changed=-time.time(), rules=rules), is_first=True
     )
     proxy.apply(None)
     return {"changed": changed}

@@ -17,7 +17,6 @@ from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.health import formats
 
 FILE, LOCK = "integrity.json", "integrity.lock"
-FORMAT = formats.Format()
 MAX_TEXT = 160
 MAX_DETAILS = 8
 MAX_CHANGES_PER_KIND = 500
@@ -111,7 +110,7 @@ def load(directory: Path) -> Baseline:
     if directory / FILE not in directory.iterdir():
         return Baseline()
     try:
-        data = FORMAT.checked(json.loads((directory / FILE).read_text(encoding="utf-8")))
+        data = formats.INTEGRITY_BASELINE.checked(json.loads((directory / FILE).read_text(encoding="utf-8")))
     except ValueError as error:
         raise ValueError(f"cannot read {directory / FILE}: {error}") from error
     return Baseline(**formats.known_keys(Baseline, data))
