@@ -610,6 +610,40 @@ def recipe_project(out: Path) -> None:
     keep_project(Stub(directory=source), project, Stub(directory=out / "release"))
 
 
+@writer("e1e01454")
+def guard(out: Path) -> None:
+    from trivet.node.services.guard import baseline, rule_set, store
+    from trivet.node.services.guard.payments import Payments
+    from trivet.node.services.guard.rule_set import Rule, RuleSet
+
+    mock(store, DIRECTORY=Stub(default=folder(out / "node/guard")))
+    with patch("os.urandom", lambda size: SECRET.encode().ljust(size)):
+        password = rule_set.password_rule(SECRET, ("* /callback",))
+    rules = (
+        Rule(id="block-1", kind="block", networks=("198.51.100.0/24",), expires=NOW + 60, created=NOW, author="anna"),
+        Rule(id="agent-1", kind="agent", agents=("TestBot",), enforce=False, reason="a note"),
+        Rule(id="trust-1", kind="trust", networks=("2001:db8::/32",)),
+        Rule(id="deny-1", kind="deny", routes=("POST /closed",)),
+        Rule(id="payment", kind="limit", count=5, seconds=60),
+        Rule(id="admin", kind="admin", networks=("203.0.113.7/32",)),
+        Rule(id="maintenance", kind="maintenance", page="closed"),
+        password,
+    )
+    store.save(RuleSet(environment="shop", version=1, changed=NOW, rules=rules))
+    state = baseline.Baseline(checked=NOW, payments=vars(Payments().after({"1": 3}, NOW - 60).after({"1": 7}, NOW)))
+    state.compare("main", {"administrator 1": baseline.Item("administrator", "anna", {"active"})}, NOW, is_first=False)
+    baseline.save(folder(out / "volume/.trivet"), state)
+
+
+@writer("e1e01454")
+def site_password(out: Path) -> None:
+    from trivet.operations.new_inventory import EnvironmentKind, InventoryRequest, new_inventory
+
+    nodes, gateways = ([f"192.0.2.{first + number}" for number in range(3)] for first in (11, 21))
+    request = InventoryRequest(EnvironmentKind.STAGING, "shop", nodes, gateways, ["shop.example"], site_password=SECRET)
+    new_inventory(out / "shop", request)
+
+
 def write(commit: str) -> None:
     """Run the writers of a commit in the current folder, and copy their output without secrets or local paths."""
     import trivet
