@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run on a node: time uncached requests through Trivet, and alternately through a plain stack with the same release.
 
-The plain stack has the same PHP settings, but local directories, and no proxy before nginx, MariaDB or Redis.
+The plain stack has the same PHP settings, but preloads nothing. It has local directories, and no proxy before nginx,
+MariaDB or Redis.
 Prints the two medians of each kind of request, in seconds.
 """
 
@@ -76,7 +77,7 @@ def plain_stack(app: instance.Instance) -> Iterator[None]:
             *("Type=notify", f"EnvironmentFile={app.directory}/environment", *instance.mount_settings(app, local)),
             f"Environment=PHP_INI_SCAN_DIR={app.directory}/fpm.d:{app.directory}/php",
         ]
-        php_fpm = (f"/usr/sbin/php-fpm{app.php}", "--nodaemonize", "--fpm-config", pool)
+        php_fpm = (f"/usr/sbin/php-fpm{app.php}", "--nodaemonize", "--fpm-config", pool, "-d", "opcache.preload=")
         run("systemd-run", "--collect", f"--unit={NAME}", *(f"--property={item}" for item in settings), *php_fpm)
         stack.callback(run, "systemctl", "stop", NAME)
         (server := web.SERVERS / f"{NAME}.conf").write_text(

@@ -200,7 +200,7 @@ def bots(
     yes: Yes = False,
     json: Json = False,
 ) -> None:
-    """Limit crawlers: set the limits bots, filter and anonymous together.
+    """Set the limits bots, filter and anonymous together.
 
     Example: trivet guard bots production --enforce
     """
@@ -243,7 +243,9 @@ def password(
     yes: Yes = False,
     json: Json = False,
 ) -> None:
-    """Require a password for the whole site. It is prompted for, or read from standard input.
+    """Require a password for the whole site.
+
+    It is prompted for, or read from standard input.
 
     Example: trivet guard password staging --except /stripe/webhooks
     """
@@ -266,7 +268,9 @@ def maintenance(
     yes: Yes = False,
     json: Json = False,
 ) -> None:
-    """Show a maintenance page. End it with `trivet guard remove ENV maintenance`.
+    """Show a maintenance page.
+
+    End it with `trivet guard remove ENV maintenance`.
 
     Example: trivet guard maintenance production --allow 198.51.100.7 --for 30m
     """
@@ -309,7 +313,9 @@ def remove(
 
 @app.command("undo")
 def undo(env: DefaultEnv, json: Json = False) -> None:
-    """Return to the rules before the last change. Repeat it to go further back.
+    """Return to the rules before the last change.
+
+    Repeat it to go further back.
 
     Example: trivet guard undo production
     """

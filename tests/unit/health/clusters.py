@@ -12,6 +12,7 @@ from trivet.node.services.application.facts import ApplicationFacts
 from trivet.node.services.database.facts import DatabaseFacts
 from trivet.node.services.files.facts import BrickHeal, FilesFacts, Peer
 from trivet.node.services.gateway.facts import GatewayFacts
+from trivet.node.services.guard.facts import GuardFacts
 from trivet.node.services.proxy.facts import ProxiesFacts, ProxyServer
 from trivet.node.services.redis.facts import RedisFacts, RedisInstance, RedisReplica, SentinelView
 from trivet.node.services.search.facts import SearchFacts
@@ -54,6 +55,7 @@ def _node(number: int, count: int) -> NodeFacts:
         services=by_name(
             GatewayFacts(held=(gateway(number),), keepalived="active", haproxy="active", firewall=True),
             _proxies(count),
+            GuardFacts(version=0, unit="active"),
             WebFacts(nginx="active", php_fpm="active", direct=Page(status=200), proxied=Page(status=200)),
             ApplicationFacts(asked=True),
             DatabaseFacts(

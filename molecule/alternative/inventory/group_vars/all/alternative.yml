@@ -42,3 +42,4 @@ nginx_client_max_body: 16m
 files_negative_timeout_seconds: 1
 base_journal_max_mib: 64
 gateway_advert_interval_seconds: 0.8
+trivet_noindex: true

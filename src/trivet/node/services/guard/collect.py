@@ -11,12 +11,11 @@ from trivet.node.specs.guard import UNIT
 
 
 def collect(_config: NodeConfig, deadline: Deadline) -> GuardFacts:
+    unit = unit_state(f"{UNIT}.service", deadline)
     if not (marker := parse_marker(unix_request(HAPROXY_SOCKET, f"{MARKER_QUERY}\n", deadline))):
-        return GuardFacts()
+        return GuardFacts(unit=unit)
     version, maintenance, *_ = marker.split(":")
-    return GuardFacts(
-        version=int(version), maintenance=maintenance == "1", unit=unit_state(f"{UNIT}.service", deadline)
-    )
+    return GuardFacts(version=int(version), maintenance=maintenance == "1", unit=unit)
 
 
 COLLECT = Collect(facts=GuardFacts, full=collect, members_only=True, is_cheap=True)
