@@ -20,7 +20,7 @@ from trivet.node.specs.guard import UNIT
 from trivet.node.specs.web import POOL_FILE
 
 LOG = "/var/log/journal.txt"
-PHP_WORKERS = 8
+PHP_WORKERS = 4
 
 
 @contextmanager

@@ -158,7 +158,9 @@ def run_prepare(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[st
     _start_with_companions(target, NodeConfig.from_mapping(config))
     web.add_candidate(target)
     # Do not follow redirects: without static content, a real page would only log an application error.
-    return _warmed(target.name, web.warm(target, redirects=0))
+    pages = web.warm(target, redirects=0)
+    warm_up.begin_preloading(target)
+    return _warmed(target.name, pages)
 
 
 def run_restore(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
@@ -314,7 +316,7 @@ def run_end_standby(_args: argparse.Namespace, _config: Mapping[str, Any]) -> di
 
 def run_discard(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     web.remove_candidate()
-    active_names = {app.name for app in _active_instances()} - {args.instance}
+    active_names = {app.name for app in instance.active_instances()} - {args.instance}
     if args.instance in instance.list_names():
         target = instance.load(args.instance)
         for app in target.together:
@@ -400,23 +402,19 @@ def _install_retained_php(
 
 def run_rest(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     ended = cron_units.stop_all()
-    return {"crons": ended, "workers": [worker for app in _active_instances() for worker in workers.stop(app)]}
+    return {"crons": ended, "workers": [worker for app in instance.active_instances() for worker in workers.stop(app)]}
 
 
 def run_work(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    return {"workers": [worker for app in _active_instances() for worker in workers.start(app)]}
+    return {"workers": [worker for app in instance.active_instances() for worker in workers.start(app)]}
 
 
 def run_end_consumers(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     return {"ended": consumers.terminate()}
 
 
-def _active_instances() -> tuple[Instance, ...]:
-    return active.together if (active := instance.active_instance()) else ()
-
-
 def _running_instances() -> list[Instance]:
-    return [app for app in _active_instances() if instance.is_active(app.unit)]
+    return [app for app in instance.active_instances() if instance.is_active(app.unit)]
 
 
 def run_reload(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:

@@ -227,6 +227,11 @@ def active_instance() -> Instance | None:
     return load(name) if name else None
 
 
+def active_instances() -> tuple[Instance, ...]:
+    """Return the active instance and its companions."""
+    return active.together if (active := active_instance()) else ()
+
+
 def platform_variable(instance: Instance, name: str) -> dict[str, Any]:
     """Decode the base64 JSON in ``MAGENTO_CLOUD_<name>``; empty if it is not set."""
     return dict(json.loads(base64.b64decode(instance.environment.get(f"MAGENTO_CLOUD_{name}", "")) or b"{}"))

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the rules need to know about this node: the admin panel's path, and the number of PHP's workers."""
+"""What the rules need to know about this node: the admin panel's path, and its capacity."""
 
 from __future__ import annotations
 
 import json
+import os
 import re
 from contextlib import suppress
 
@@ -23,7 +24,9 @@ def describe() -> Machine:
     workers = None
     with suppress(OSError):
         workers = re.search(r"(?m)^pm\.max_children = (\d+)", POOL_FILE.read_text(encoding="utf-8"))
-    return Machine(_stored_admin_routes(), int(workers[1]) if workers else 0)
+    # More than one for each core would only take CPU time from customers.
+    anonymous = max(1, min(int(workers[1]) // 4, len(os.sched_getaffinity(0)))) if workers else 0
+    return Machine(_stored_admin_routes(), anonymous)
 
 
 def _stored_admin_routes() -> tuple[str, ...]:

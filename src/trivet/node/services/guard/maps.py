@@ -38,7 +38,7 @@ class Machine:
     """What the maps need to know about this machine. An edge has neither, and leaves those rules to the nodes."""
 
     admin_routes: tuple[str, ...] = ()
-    php_workers: int = 0
+    anonymous_requests: int = 0
 
 
 def render(rules: Iterable[Rule], machine: Machine) -> Maps:
@@ -83,6 +83,6 @@ def _entries(rule: Rule, machine: Machine) -> Mapping[str, Mapping[str, str]]:
         return {"open-paths": paths, "settings": {PASSWORD: f"{rule.mode}:{rule.key}:{rule.digest}"}}
     if rule.kind == LIMIT and rule.id != ANONYMOUS:
         return {"settings": {rule.id: f"{rule.mode}:{rule.count}:{rule.seconds}"}}
-    if rule.kind == LIMIT and machine.php_workers:
-        return {"settings": {rule.id: f"{rule.mode}:{rule.count or max(1, machine.php_workers // 4)}"}}
+    if rule.kind == LIMIT and machine.anonymous_requests:
+        return {"settings": {rule.id: f"{rule.mode}:{rule.count or machine.anonymous_requests}"}}
     return {}

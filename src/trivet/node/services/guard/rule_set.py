@@ -44,8 +44,8 @@ class Rule:
         routes: ``METHOD /pattern``, with ``*`` for any method: what is denied, belongs to the admin panel, or needs
             no password.
         agents: Texts, any of which blocks a user agent that contains it.
-        count: A limit's requests per period. For ``anonymous``: concurrent requests, or 0 for a quarter of PHP's
-            workers.
+        count: A limit's requests per period. For ``anonymous``: concurrent requests, or 0 for the node's
+            default.
         seconds: A limit's period.
         key: Base64. Signs the login cookie.
         digest: The HMAC of the password.
