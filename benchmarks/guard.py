@@ -28,7 +28,7 @@ from trivet.node.common.wait import wait_until
 from trivet.node.services.guard.rule_set import ANONYMOUS, BOTS, FILTER
 from trivet.operations.sample_products import add_sample_products
 
-NETWORKS, RULES, PAIRS = 10_000, 100, 5
+NETWORKS, RULES, PAIRS = 10_000, 100, 10
 CRAWLERS = ipaddress.IPv4Network("198.18.0.0/23")
 """Reserved for benchmarks (RFC 2544). This machine takes these addresses, and the nodes answer through it."""
 CRAWLER_COUNT, CRAWL_RATE, CRAWL_SECONDS, REQUEST_SECONDS = 500, 50, 40, 30
@@ -50,7 +50,9 @@ def cached_pages_per_second(lab: LabState, domain: str) -> float:
         "-H",
         "User-Agent: Mozilla/5.0 (X11) Firefox/140",
     )
-    output = run("wrk", "-t1", "-c16", "-d4s", *headers, f"https://{lab.gateways[0]}/")
+    # Each node's daemon reads a changed rule set within a second.
+    time.sleep(2)
+    output = run("wrk", "-t1", "-c16", "-d3s", *headers, f"https://{lab.gateways[0]}/")
     if "Non-2xx" in output:
         sys.exit(f"error: the home page failed under load:\n{output}")
     return float(re.findall(r"Requests/sec:\s*([\d.]+)", output)[0])
