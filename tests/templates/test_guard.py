@@ -124,7 +124,8 @@ def test_trust_exempts_from_blocks_but_not_from_a_closed_path(guard: Guard, mach
 CLOSED = (
     *("/rest/V1/marker/7/go", "/rest/de/V1/marker/7/go/", "/rest/all/async/V1/marker/7/go?a=b"),
     *("/rest/async/bulk/V1/marker/byId/go", "/de/rest/V1/marker/7/go", "//REST//v1/Marker/7/%67o"),
-    *("/index.php/rest/V1/marker/7/go", "/any/index.php/rest/V1/marker/7/go", "/index.phprest/V1/marker/7/go"),
+    *("/index.php/rest/V1/marker/7/go", "/any/index.php/rest/V1/marker/7/go", "/rest/V1/marker/7/go/index.php"),
+    *("/test/closed_door/index/php", "/test/closed_door/index.php/a"),
     *("/rest/V1/marker/index%2Ephp/go", "/rest/V1/marker/%0A/go", "/rest/V1/x/../marker/7/go"),
     *("/test/closed_door", "/de/test/closed_door/id/3", "/test/closed\\door", "/test%2Fclosed_door", "/caf%C3%A9"),
 )
@@ -189,7 +190,7 @@ def test_bots_and_filter_pages_are_limited(guard: Guard, machines: list[Node]) -
         assert count(target, customer, new_client()) == {200: 5}, target
 
 
-def test_filter_requests_without_a_cookie_get_a_quarter_of_the_workers(guard: Guard, machines: list[Node]) -> None:
+def test_filter_requests_without_a_cookie_get_a_share_of_the_node(guard: Guard, machines: list[Node]) -> None:
     finish, results = threading.Event(), []
     SHOP.pages["/slow"] = lambda _: Page(str(finish.wait(60)))
     guard.bots(enforce=True)
@@ -213,6 +214,8 @@ def test_only_listed_networks_reach_the_admin_panel(guard: Guard, machines: list
     for node in machines[:3]:
         node.write(f"{DIRECTORY.default}/{ADMIN_FILE}", json.dumps(["* /back_office"]))
     guard.admin([CLIENT])
+    with pytest.raises(InputError, match="only counts would replace it"):
+        guard.admin([OTHER_CLIENT], watch=True)
     forged = {"X-Forwarded-For": CLIENT}
     for path in ("/back_office/", "/index.php/Back_Office/a", "/rest/all/V1/integration/admin/token"):
         assert statuses(machines, path, forged, source=OTHER_CLIENT) == {403}, path
@@ -228,7 +231,13 @@ def basic(password: str) -> dict[str, str]:
 def test_a_password_covers_cached_pages_media_and_edges(guard: Guard, machines: list[Node]) -> None:
     until(lambda: {machine.get("/cached").found for machine in machines} == {"HIT"})
     guard.password(password := "pass: wörd$1", except_paths=["/pay/callback"])
-    for path in ("/cached", "/media/a.jpg", "/pay/callback/../../cached", "/de/pay/callback"):
+    for path in (
+        "/cached",
+        "/media/a.jpg",
+        "/pay/callback/../../cached",
+        "/de/pay/callback",
+        "/cached/index.php/pay/callback",
+    ):
         assert statuses(machines, path) == statuses(machines, path, basic("wrong")) == {401}, path
     assert statuses(machines, "/pay/callback/1", method="POST") == {200}
     for machine in machines:

@@ -98,18 +98,3 @@ def test_the_next_list_has_the_preloaded_files_and_then_the_most_used(php: Php) 
         require __DIR__ . '/{preload.USAGE_SCRIPT}';"""
     listed = php(classes, script, listed=["Plain"], options=["opcache.file_update_protection=0"])
     assert [name for name in listed if name in classes] == ["Plain", "frequent", "rare"]
-
-
-def test_a_missing_flag_is_remembered_for_a_second_and_nothing_else(php: Php) -> None:
-    source = """namespace Magento\\Framework\\Filesystem\\Driver;
-        class File { static function has($path) { clearstatcache(); return file_exists($path); } }"""
-    driver = "Magento\\Framework\\Filesystem\\Driver\\File"
-    script = f"""mkdir(__DIR__ . '/var'); $seen = [];
-        $files = [__DIR__ . '/var/.maintenance.flag', __DIR__ . '/var/upload'];
-        foreach (['touch', fn () => usleep(550000), 'unlink', 'strlen'] as $then) {{
-            $seen[] = json_encode(array_map('{driver}::has', $files));
-            array_map($then, $files);
-        }}
-        echo json_encode($seen);"""
-    seen = php({driver: source}, script, options=["extension=apcu", "apc.enable_cli=1"])
-    assert seen == ["[false,false]", "[false,true]", "[true,true]", "[false,false]"]

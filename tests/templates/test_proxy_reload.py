@@ -38,6 +38,7 @@ def test_sessions_survive_a_reload_and_end_with_their_server(
     own, *others = map(production.address, production.nodes)
     proxy = production.written("haproxy", haproxy_hard_stop_after_seconds=1)[str(HAPROXY_FILE.default)].lines
     files = {
+        **{dest: file.content for dest, file in production.written("haproxy").items() if dest.endswith(".map")},
         f"{FOLDER}/haproxy.cfg": "".join(f"{line}\n" for line in proxy if " ssl crt " not in line),
         f"{FOLDER}/node.json": production.written("agent")[str(NODE_FILE)].content,
     }

@@ -132,7 +132,8 @@ def test_haproxy_backend_lists_and_checks_every_node(backend: str, production: E
 def test_haproxy_has_exactly_the_backends_of_the_specs(production: Environment) -> None:
     sections = haproxy(production)
     backends = {name.split()[1] for name in sections if name.startswith("backend ")}
-    assert backends == {*BACKENDS, "handover"}
+    tables = {f"guard_{kind}_{number}" for kind in ("limits", "rules") for number in (1, 2, 3)}
+    assert backends == {*BACKENDS, "handover", *tables}
     listeners = {
         name.split()[1]: [line.split()[1] for line in lines if line.startswith("bind ")]
         for name, lines in sections.items()
@@ -414,7 +415,7 @@ def test_sentinel_watches_both_instances_with_a_majority(production: Environment
 # Firewall
 
 CLUSTER_PORTS = {3307, 4444, 4567, 4568, 6380, 6390, 9200, 9300, 24007, 26379, *range(49152, 49252)}
-NODE_PORTS = CLUSTER_PORTS | {8080, 9700, 9701, 10000}
+NODE_PORTS = CLUSTER_PORTS | {8080, 9700, 9701, 9708, 10000}
 
 
 def ports(text: str) -> set[int]:
@@ -591,9 +592,9 @@ def test_another_application_leaves_nothing_of_the_demo_behind(production: Envir
     own = {"trivet_application": BLOG, "trivet_domains": ["blog.example", "www.blog.example"]}
     roles = ["base", "agent", "files", "php_fpm", "nginx", "haproxy"]
     written = {dest: file for role in roles for dest, file in production.written(role, **own).items()}
-    leftovers = {
-        dest: line for dest, file in written.items() for line in file.lines if re.search(r"\bstore\b|/srv/store", line)
-    }
+    # HAProxy has the words `no-store` and `stick-table … store`.
+    demo = r"(?<!no-)\bstore\b(?! (?:http_req_cnt|gpc0))|/srv/store"
+    leftovers = {dest: line for dest, file in written.items() for line in file.lines if re.search(demo, line)}
     assert leftovers == {}
     assert written["/etc/sysusers.d/trivet.conf"].lines[-1].startswith("u writer 991:992 ")
     pool = written["/etc/php/8.2/fpm/php-fpm.conf"]

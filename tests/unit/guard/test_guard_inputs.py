@@ -135,3 +135,8 @@ def test_a_permanent_rule_returns_when_its_replacement_expires():
 def test_a_node_refuses_a_rule_that_haproxy_could_not_load(fields):
     with pytest.raises(ValueError, match=r"invalid|network"):
         RuleSet.from_dict({"rules": [{"id": "a", "kind": "deny", **fields}]})
+
+
+def test_a_time_limit_ends_a_permanent_maintenance():
+    permanent, timed = ((Rule(id="maintenance", kind="maintenance", expires=expires),) for expires in (None, 50.0))
+    assert "maintenance" not in RuleSet().with_rules(permanent).with_rules(timed).active(50)

@@ -123,7 +123,7 @@ def test_firewall_opens_the_ports_in_the_specs() -> None:
     assert open_ports(terms, Peer.CLIENT) == ["10000", "3307", "7380", "6390", "9200", "24007", "49152-49251", "9700"]
     assert set(open_ports(terms, Peer.NODE)) == {
         *("3307", "4444", "4567", "4568", "7380", "6390", "8081", "9200", "9300"),
-        *("9700", "9701", "9702", "10000", "24007", "26379", "49152-49251"),
+        *("9700", "9701", "9708", "10000", "24007", "26379", "49152-49251"),
     }
     assert open_ports(terms, Peer.NODE, "udp") == ["4567"]
     assert open_ports(terms, Peer.ADMIN) == ["22"]

@@ -69,14 +69,14 @@ def _ask_through_edge_link(version: int, changed: float) -> Any:
 
 
 def exchange_with_volume(config: NodeConfig) -> None:
-    """Update the volume's copy, or take the rules that a restore has put there."""
+    """Update the volume's copy, or take the rules that a restore has put there if the nodes have none."""
     mount = config.terms[MOUNT]
     if not is_mounted(mount):
         return
     path, copy = mount / STORE / VOLUME_FILE, RuleSet()
     with contextlib.suppress(ValueError):
         copy = store.read(path)
-    if copy.environment == config.environment:
+    if copy.environment == config.environment and not store.load().version:
         store.save(copy)
     if (own := store.load()).version and own.order != copy.order:
         path.parent.mkdir(mode=0o700, exist_ok=True)

@@ -8,7 +8,7 @@ from pathlib import Path
 from trivet.node.specs.service_spec import Name, Place, ServiceSpec, Switch, member_port
 
 UNIT = "trivet-guard"
-PORT = member_port("guard_port", 9702, "guard: signed requests for the rule set from other nodes")
+PORT = member_port("guard_port", 9708, "guard: signed requests for the rule set from other nodes")
 DIRECTORY = Place(
     name="guard_directory",
     default=Path("/var/lib/trivet/guard"),

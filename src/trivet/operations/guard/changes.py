@@ -99,6 +99,13 @@ class Editor:
     def _check(self, rules: tuple[Rule, ...], options: GuardOptions) -> None:
         changed, application = self._current.with_rules(rules), self._machines.environment.application
         _check_size(changed)
+        active = self._current.active(self._now)
+        for rule in (rule for rule in rules if rule.kind != rule_set.LIMIT and not rule.enforce):
+            if rule.id in active and active[rule.id].enforce:
+                raise InputError(
+                    f"{rule.id} is enforced, and a rule that only counts would replace it",
+                    f"use --plan, or first run trivet guard remove {self._label} {rule.id}",
+                )
         if not options.force:
             health_page = application.health_page if application else "/"
             inputs.refuse_lockout(changed.active(self._now).values(), rules, health_page)

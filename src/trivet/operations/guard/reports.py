@@ -136,7 +136,7 @@ def describe(rule: Rule) -> str:
     networks = abbreviate(rule.networks)
     routes = abbreviate([route.removeprefix("* ") for route in rule.routes])
     if rule.id == rule_set.ANONYMOUS:
-        number = rule.count or "one for each core"
+        number = rule.count or "half of its cores"
         return f"concurrent searches and filter pages without a cookie, per node: {number}"
     if rule.kind == rule_set.LIMIT:
         period = f"{rule.seconds // 60}m" if rule.seconds % 60 == 0 else f"{rule.seconds}s"

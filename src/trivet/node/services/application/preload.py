@@ -10,7 +10,7 @@ from pathlib import Path
 
 SETTINGS = "05-preload.ini"
 """An instance with this file preloads. PHP-FPM reads it first, so the inventory and the project can override it."""
-SCRIPT, USAGE_SCRIPT, FLAGS_SCRIPT = "php/preload.php", "php/usage.php", "php/flags.php"
+SCRIPT, USAGE_SCRIPT = "php/preload.php", "php/usage.php"
 LIST = "php/preload.json"
 """The paths to preload, most used first. Each node has its own list."""
 MAX_FILES = 3000
@@ -26,31 +26,6 @@ arsort($hits);
 $preloaded = array_slice($status['preload_statistics']['scripts'] ?? [], 0, @INHERITED@);
 echo json_encode(array_slice(array_unique([...$preloaded, ...array_keys($hits)]), 0, @LISTED@));
 """
-
-FLAGS = r"""<?php
-namespace Magento\Framework\Filesystem\Driver;
-
-function file_exists(string $path): bool
-{
-    $usual = match ($path) {
-        '@HOME@/app/etc/config.php', '@HOME@/app/etc/env.php' => true,
-        '@HOME@/var/.maintenance.flag', '@HOME@/var/.regenerate' => false,
-        default => \fnmatch('@HOME@/pub/media/theme_customization/*/view.xml', $path) ? false : null,
-    };
-    if ($usual === null || !\function_exists('apcu_fetch')) {
-        return \file_exists($path);
-    }
-    if (\apcu_fetch($key = "trivet-flag $path") > ($now = \hrtime(true))) {
-        return $usual;
-    }
-    if (($exists = \file_exists($path)) === $usual) {
-        \apcu_store($key, $now + 10 ** 9);
-    }
-    return $exists;
-}
-"""
-"""Magento looks for these files on the shared volume in every request, and each lookup asks all three bricks. Its file
-driver calls this function in place of PHP's. Only the usual answer is remembered, and only for a second."""
 
 PRELOAD = r"""<?php
 (static function (string $list, string $classMap): void {
@@ -83,7 +58,6 @@ PRELOAD = r"""<?php
         return true;
     };
     ini_set('memory_limit', '-1');
-    opcache_compile_file(__DIR__ . '/flags.php');
     // The class map says from which file this release loads a class.
     $classFiles = array_flip(require $classMap);
     // PHP-FPM does not start if the compiled code exceeds OPcache. Half is left for linking and other files.
@@ -107,6 +81,5 @@ def render_files(directory: Path, home: str, user: str) -> dict[str, str]:
     return {
         SETTINGS: f'opcache.preload = "{directory / SCRIPT}"\nopcache.preload_user = "{user}"\n',
         SCRIPT: script.replace("@HOME@", home),
-        FLAGS_SCRIPT: FLAGS.replace("@HOME@", home),
         USAGE_SCRIPT: USAGE.replace("@INHERITED@", str(INHERITED_FILES)).replace("@LISTED@", str(LISTED_FILES)),
     }

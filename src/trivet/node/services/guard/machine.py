@@ -24,8 +24,8 @@ def describe() -> Machine:
     workers = None
     with suppress(OSError):
         workers = re.search(r"(?m)^pm\.max_children = (\d+)", POOL_FILE.read_text(encoding="utf-8"))
-    # More than one for each core would only take CPU time from customers.
-    anonymous = max(1, min(int(workers[1]) // 4, len(os.sched_getaffinity(0)))) if workers else 0
+    # Customers keep half of the cores.
+    anonymous = max(1, min(int(workers[1]) // 4, len(os.sched_getaffinity(0)) // 2)) if workers else 0
     return Machine(_stored_admin_routes(), anonymous)
 
 

@@ -45,8 +45,8 @@ def render(rules: Iterable[Rule], machine: Machine) -> Maps:
     """Return the entries of every map. Kinds that a newer Trivet added are ignored."""
     maps: Maps = {name: {} for name in MAPS.default.split()}
     maps["classes"] = {
-        "^[a-z]+/(?:static|media)/": patterns.STATIC,
         **{routes_expression(routes): name for name, routes in patterns.CLASSES.items()},
+        "^[a-z]+/(?:static|media)/": patterns.STATIC,
     }
     for rule in rules:
         for name, entries in _entries(rule, machine).items():

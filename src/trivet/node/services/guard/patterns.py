@@ -12,6 +12,9 @@ from urllib.parse import unquote_to_bytes
 
 from trivet.node.services.guard.rule_set import FILTER, LOGIN, PAYMENT
 
+SCRIPT = r"/index[.]php"
+BASE = rf"(?>.*?{SCRIPT})?"
+"""Laminas takes everything up to the script for the base of the URL."""
 STORE_CODE = r"(?:/(?!media/|static/)[a-z][a-z0-9_]*)?"
 REST = r"/rest/(?:[^/]+/)?(?:async/(?:bulk/)?)?v1"
 """Magento serves a REST route under every store code, and asynchronously."""
@@ -41,12 +44,8 @@ ADMIN_TOKENS = ("* /rest/V1/integration/admin/token", "* /rest/V1/tfa")
 
 
 def normalize(path: str) -> str:
-    """Return a path as ``guard.cfg.j2`` normalizes it, with one character for each byte.
-
-    Magento takes everything up to the first ``/index.php`` for the base of the URL.
-    """
-    decoded = unquote_to_bytes(re.sub(r"^.*?/index[.]php", "/", path)).lower().decode("latin-1")
-    return re.sub(r"//+", "/", decoded)
+    """Return a path as ``guard.cfg.j2`` normalizes it, with one character for each byte."""
+    return re.sub(r"//+", "/", unquote_to_bytes(path).lower().decode("latin-1"))
 
 
 def route_of(method: str, path: str) -> str:
@@ -59,19 +58,19 @@ def routes_expression(routes: Iterable[str], *, exactly: bool = False) -> str:
     Args:
         exactly: For exceptions: match no other spelling that could mean another page.
     """
-    prefix = rf"(?!.*{DOT_SEGMENT})" if exactly else ""
-    return f"(?s)^{prefix}(?:{'|'.join(_route_expression(route, '' if exactly else STORE_CODE) for route in routes)})"
+    prefix = rf"(?!.*{DOT_SEGMENT})(?:{SCRIPT})?" if exactly else BASE + STORE_CODE
+    return f"(?s)^(?:{'|'.join(_route_expression(route, prefix) for route in routes)})"
 
 
-def _route_expression(route: str, store_code: str) -> str:
+def _route_expression(route: str, prefix: str) -> str:
     method, pattern = route.split(" ", 1)
     methods = {"*": "[a-z]+", "GET": "(?:get|head)"}.get(method, method.lower())
-    path = normalize(pattern).rstrip("/")
+    path = re.sub(f"^{SCRIPT}(?=/|$)", "", normalize(pattern)).rstrip("/")
     rest = re.match(rf"(?:{REST}|/v1)(?=/|$)", path)
     first, *others = map(_path_literal, path[rest.end() if rest else 0 :].split("*"))
     # Atomic groups keep the cost linear in the length of the path.
     wildcards = "".join(f"(?>.*?{part})" for part in others[:-1]) + "".join(f".*?{part}" for part in others[-1:])
-    return f"{methods}{store_code}{REST if rest else ''}{first}{wildcards}{END}"
+    return f"{methods}{prefix}{REST if rest else ''}{first}{wildcards}{END}"
 
 
 def _path_literal(text: str) -> str:

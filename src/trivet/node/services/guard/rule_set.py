@@ -122,9 +122,10 @@ class RuleSet:
         return {rule.id: rule for rule in (*DEFAULT_LIMITS, *self.rules) if (rule.expires or float("inf")) > now}
 
     def with_rules(self, added: tuple[Rule, ...]) -> RuleSet:
-        """Add or replace rules. A permanent rule applies again when the one that replaces it has expired."""
+        """Add or replace rules. A permanent limit, admin list or password returns when its replacement has expired."""
         new = {rule.id: rule for rule in added}
-        kept = (old for old in self.rules if old.id not in new or (new[old.id].expires and not old.expires))
+        returning = {old for old in self.rules if old.kind in (LIMIT, ADMIN, PASSWORD) and not old.expires}
+        kept = (old for old in self.rules if old.id not in new or (new[old.id].expires and old in returning))
         return replace(self, rules=(*kept, *added))
 
     def to_dict(self) -> dict[str, Any]:
