@@ -2,7 +2,7 @@
 """Measure the speed goals on a lab of three nodes with the demo shop, each beside a baseline from the same run.
 
 Needs root and an otherwise idle machine. All measurements take about 40 minutes on two cores. If TRIVET_MAGENTO names a
-Magento repository, a second lab measures pushes and uncached requests with a copy of it, in another 25 minutes.
+Magento repository, a second lab measures pushes, requests and the guard with a copy of it, in another 40 minutes.
 """
 
 from __future__ import annotations

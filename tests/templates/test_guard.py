@@ -6,6 +6,7 @@ from __future__ import annotations
 import base64
 import itertools
 import json
+import re
 import threading
 import time
 import uuid
@@ -69,8 +70,14 @@ def statuses(machines: list[Node], target: str, headers: dict[str, str] | None =
     return {machine.get(target, headers, **options).status for machine in machines}
 
 
+def counters(node: Node, owner: int) -> frozenset[tuple[str, str]]:
+    return frozenset(
+        re.findall(r"key=(payment\S+) .*http_req_cnt=(\d+)", node.proxy(f"show table guard_limits_{owner}"))
+    )
+
+
 def early_in_period(seconds: int) -> None:
-    until(lambda: time.time() % seconds < seconds - 15)
+    until(lambda: time.time() % seconds < seconds - 45)
 
 
 def test_a_block_applies_everywhere_and_fails_no_other_request(guard: Guard, machines: list[Node]) -> None:
@@ -144,7 +151,7 @@ def test_a_closed_path_is_closed_in_every_spelling(guard: Guard, machines: list[
 
 
 def test_a_rule_expires(guard: Guard, machines: list[Node]) -> None:
-    guard.deny(["/brief"], options=GuardOptions(seconds=10))
+    guard.deny(["/brief"], options=GuardOptions(seconds=15))
     assert machines[0].get("/brief").status == 403
     until(lambda: statuses(machines, "/brief") == {200}, 40)
 
@@ -156,7 +163,7 @@ def test_payment_attempts_are_counted_across_nodes(guard: Guard, machines: list[
             path, source = PAYMENT.format(cart or uuid.uuid4().hex), client or new_client()
             results.append(machines[number % 3].get(path, method="POST", source=source).status)
             # The peers need a moment on a busy machine.
-            time.sleep(0.05)
+            until(lambda number=number: len({counters(node, number % 3 + 1) for node in machines[:3]}) == 1, 30)
         return results
 
     early_in_period(600)
@@ -166,7 +173,8 @@ def test_payment_attempts_are_counted_across_nodes(guard: Guard, machines: list[
     assert (previews[0].refused, previews[0].requests) == (2, 12)
     guard.trust([callback])
     early_in_period(600)
-    assert attempts(30, client=(client := new_client())) == [200] * 10 + [429] * 20
+    client = new_client()
+    assert attempts(30, client=client) == [200] * 10 + [429] * 20
     assert attempts(12, cart="one") == [200] * 10 + [429] * 2
     assert attempts(1) + attempts(12, client=callback) == [200] * 13
     assert machines[0].get("/rest/V1/guest-carts", method="POST", source=client).status == 200

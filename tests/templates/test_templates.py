@@ -970,6 +970,7 @@ MOVED: dict[str, Any] = {
     "acme_enabled": True,
     "cache_enabled": True,
     "edge_enabled": True,
+    "trivet_noindex": True,
     "metrics_enabled": True,
     "dns_enabled": True,
     "dns_publisher": "command",

@@ -21,7 +21,7 @@ def test_a_rule_is_previewed_applied_explained_and_undone(lab: LabState, nodes: 
     traffic = trivet_json("guard", "top", lab.name)
     assert traffic["refused"] == 3 and traffic["rules"] == [{"name": rule["id"], "requests": 3, "refused": 3}]
     reference = nodes[0].check_output(
-        "journalctl -t haproxy -o cat | grep -oP '(?<=;%s;;)[^;]+' | tail -1" % rule["id"]
+        "journalctl -t haproxy -o cat | grep -oP %s | tail -1", f"(?<=;{rule['id']};;)[^;]+"
     )
     (decision,) = trivet_json("guard", "why", lab.name, reference)
     assert (decision["rule"], decision["status"]) == (rule["id"], 403)

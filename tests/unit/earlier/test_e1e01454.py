@@ -15,7 +15,8 @@ from trivet.node.services.guard.payments import Payments
 @opens("node/guard")
 def test_guard_rules(stored) -> None:
     for path in (stored / "node/guard").iterdir():
-        assert is_whole(rule_set := store.read(path), path)
+        rule_set = store.read(path)
+        assert is_whole(rule_set, path)
     rendered = maps.render(rule_set.active(NOW).values(), maps.Machine())
     assert rendered["blocked-enforce"] == {"198.51.100.0/24": "block-1"}
     assert rendered["settings"]["payment"] == "enforce:5:60"

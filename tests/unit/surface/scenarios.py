@@ -272,8 +272,11 @@ def guard(trivet, programs, server):
             "admin shop --allow 198.51.100.8 --path /office",
         ):
             trivet(f"guard {command} --yes --json")
-        for command in ("trust shop 198.51.100.8", "list shop", "top shop", f"why shop {request}"):
+        for command in ("trust shop 198.51.100.8", "top shop", f"why shop {request}"):
             trivet(f"guard {command} --json")
+        trivet("guard list shop --json", "no HAProxy is running")
+        trivet("guard changes shop --json", "no check has run")
+        trivet("guard accept shop --all --json")
         trivet("guard remove shop maintenance --json")
         trivet("guard undo shop --json")
 

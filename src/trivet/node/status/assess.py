@@ -27,8 +27,8 @@ class HealthReport:
     unreachable: tuple[str, ...]
     findings: tuple[Finding, ...]
     """Problems and notes, ordered by service along the path of a request."""
-    services: tuple[str, ...] = SERVICES
-    """The enabled services."""
+    services: tuple[str, ...] = tuple(name for name in SERVICES if name != "guard")
+    """The enabled services. The default is part of the Python API, and predates the guard."""
     age_seconds: float = 0.0
     """The age of the oldest facts. 0 if all were collected for this report."""
 
