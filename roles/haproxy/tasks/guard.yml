@@ -5,7 +5,7 @@
   trivet.commerce.files:
     directories:
       - {path: "{{ __haproxy_guard_directory }}", mode: "0700"}
-    files: "{{ __haproxy_guard_maps + [__haproxy_guard_unit] }}"
+    files: "{{ [__haproxy_guard_maps, __haproxy_guard_unit] | flatten }}"
     pending: [{reload: trivet-guard, path: \.service$}]
   vars:
     __haproxy_guard_directory: "{{ lookup('trivet.commerce.contract', 'guard_directory') }}"
