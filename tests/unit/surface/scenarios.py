@@ -275,7 +275,16 @@ def guard(trivet, programs, server):
         for command in ("trust shop 198.51.100.8", "top shop", f"why shop {request}"):
             trivet(f"guard {command} --json")
         trivet("guard list shop --json", "no HAProxy is running")
-        trivet("guard changes shop --json", "no check has run")
+        shown = json.loads(programs.agent(["guard", "show"], b"", "").out)
+        with replying(programs, "^trivet-agent guard show", shown | {"applied": shown["rules"]["version"]}):
+            trivet("guard list shop --json")
+        trivet("guard password shop --yes --json", stdin="a long password\n")
+        change = {"id": "3f9c2a71b0de", "at": 1.0, "kind": "file", "description": "new file"}
+        for case, changes in (("", []), ("a new file", [change])):
+            with replying(
+                programs, "^trivet-agent integrity list", {"checked": 1.0, "changes": changes, "problems": []}
+            ):
+                trivet("guard changes shop --json", case)
         trivet("guard accept shop --all --json")
         trivet("guard remove shop maintenance --json")
         trivet("guard undo shop --json")
