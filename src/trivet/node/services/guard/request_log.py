@@ -80,7 +80,8 @@ class RequestLog:
                     if count >= MAX_REQUESTS:
                         process.kill()
                         break
-                if process.wait() < 0:
+                # With a filter, journalctl also exits with 1 if nothing matches.
+                if process.wait() not in ((0, 1) if self._filter else (0,)):
                     self.seconds = round(now - oldest)
             finally:
                 timer.cancel()
