@@ -129,5 +129,5 @@ def format_change(change: GuardChange, env: str) -> Parts:
         until = f", until {_expiry(rule)} UTC" if rule.expires else ""
         yield f"{rule.id} ({_mode(rule)}{until}): {_with_reason(rule)}"
     yield from (f"removed {rule.id}: {rule.description}" for rule in change.removed)
-    yield from (f"warning: {problem}; it applies the rules when it is back" for problem in change.problems.values())
+    yield from (f"warning: not applied on {name} yet: {problem}" for name, problem in change.problems.items())
     yield f"The rules of {env} have version {change.version}. To revert: trivet guard undo {env}"

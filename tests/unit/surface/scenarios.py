@@ -23,6 +23,7 @@ import threading
 import time
 import zlib
 from pathlib import Path
+from unittest.mock import patch
 
 from tests.unit.surface import internals
 from tests.unit.surface.console_client import Console, add_operation, client, free_port, wait_for
@@ -263,7 +264,8 @@ def guard(trivet, programs, server):
     request = "0b5e7a52-6f0c-4c51-9d0e-3f1f6f3f6f0a"
     fields = f"guard;198.51.100.7;;;block-1;;{request};;;;curl"
     line = f'1.0 shop-1 haproxy[1]: 198.51.100.7:1 [1] public web/a 0/0 403 1 {{{fields}}} "GET / HTTP/1.1"\n'
-    with replying(programs, "^journalctl", line):
+    trivet("guard trust shop 198.51.100.9 --json", "no HAProxy is running")
+    with replying(programs, "^journalctl", line), patch("trivet.node.services.guard.proxy.apply"):
         trivet("guard block shop 198.51.100.7 --plan --json")
         trivet("guard block shop 0.0.0.0/0 --yes --json", "it would block everybody")
         for command in (

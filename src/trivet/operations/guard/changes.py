@@ -45,7 +45,7 @@ class GuardChange(Serializable):
     """A new version of the rules.
 
     Attributes:
-        problems: By node or edge: why it does not apply the version yet. It fetches it when it is back.
+        problems: By node or edge: why it does not apply the version yet.
     """
 
     version: int
@@ -175,12 +175,17 @@ class Editor:
         else:
             raise RemoteError("others keep changing the rules at the same time", "repeat the command")
         before, after = self._current.active(self._now).values(), new.active(self._now).values()
+        problems = {name: f"{name}: {item['problem']}" for name, item in responses.items() if item["problem"]}
+        if not any(node.name in responses and node.name not in problems for node in machines.environment.nodes):
+            raise RemoteError(
+                f"version {new.version} of the rules is stored, but no node applies it: {'; '.join(problems.values())}",
+                f"trivet status {self._label}",
+            )
         return GuardChange(
             new.version,
             tuple(reports.public(rule) for rule in after if rule not in before),
             tuple(reports.public(rule) for rule in before if rule.id not in new.active(self._now)),
-            machines.errors
-            | {name: f"{name}: {item['problem']}" for name, item in responses.items() if item["problem"]},
+            machines.errors | problems,
         )
 
 
