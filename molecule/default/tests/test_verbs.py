@@ -5,13 +5,19 @@ from __future__ import annotations
 
 import gzip
 import json
+import os
+import queue
+import signal
 import subprocess
+import threading
+import uuid
 from pathlib import Path
 
 import pytest
 from testinfra.host import Host
 
 from trivet.machines.lab import LabState
+from trivet.node.common.wait import wait_until
 
 SECONDS = 300
 
@@ -103,6 +109,57 @@ def test_logs_are_listed_and_read(trivet: Command) -> None:
     lines = [json.loads(line) for line in trivet("logs", "php", "--lines", "500", "--json").splitlines()]
     assert any("ready to handle connections" in line["text"] for line in lines)
     assert "has no log nothing.log" in trivet("logs", "nothing.log", code=2)
+
+
+def test_two_logs_are_followed_across_a_rotation_and_a_deploy(
+    trivet: Command, lab: LabState, nodes: list[Host]
+) -> None:
+    mark = uuid.uuid4().hex
+
+    def write(step: str) -> None:
+        entry = f"[$(date -Iseconds)] main.ERROR: {step}\\n#0 {mark} \\377\\n[$(date -Iseconds)] main.INFO: other\\n"
+        trivet("ssh", "--", "sh", "-ec", f'mkdir -p var/log; printf "{entry}" >>var/log/followed.log')
+        nodes[0].check_output(f'echo "$(date "+%Y/%m/%d %T") [warn] {mark} {step}" >>/var/log/nginx/error.log')
+
+    def expect(*wanted: tuple[str, str]) -> None:
+        missing = set(wanted)
+        while missing:
+            line = received.get(timeout=60)
+            assert "event" not in line and "main.INFO" not in line["text"], line
+            missing -= {(log, text) for log, text in missing if line["log"] == log and text in line["text"]}
+
+    def expect_step(step: str) -> None:
+        expect(("error", step), ("followed.log", step), ("followed.log", f"#0 {mark} \ufffd"))
+
+    write("before")
+    received: queue.Queue[dict[str, str]] = queue.Queue()
+    filters = ("--grep", mark.upper(), "--grep", "ready to handle connections")
+    argv = ["trivet", "logs", lab.name, "error", "followed.log", "php", *filters, "--lines", "2", "--follow", "--json"]
+    with subprocess.Popen(argv, stdout=subprocess.PIPE, start_new_session=True) as process:
+        threading.Thread(target=lambda: [received.put(json.loads(row)) for row in process.stdout], daemon=True).start()
+        try:
+            expect_step("before")
+            write("live")
+            expect_step("live")
+            trivet("ssh", "--", "sh", "-ec", "cd var/log; gzip <followed.log >followed.log.1.gz; : >followed.log")
+            nodes[0].check_output("logrotate --force /etc/logrotate.d/nginx")
+            write("rotated")
+            expect_step("rotated")
+            trivet("variable set", "env:FOLLOWED", mark)
+            trivet("redeploy", "--yes")
+            # The new instance has a unit that did not exist when the command started.
+            unit = "trivet-app@$(readlink /etc/trivet/application/current)"
+            expect(("php", f"[{nodes[0].check_output(f'systemctl show --value --property MainPID {unit}')}]: "))
+            write("deployed")
+            expect_step("deployed")
+        finally:
+            os.killpg(process.pid, signal.SIGINT)
+    assert wait_until(lambda: all(node.run("pgrep -f 'logs --quer[y]'").rc == 1 for node in nodes), 30, 1)
+    lines = trivet("logs", "error", "followed.log", "--since", "1h", "--grep", mark).splitlines()
+    for log in ("error", "followed.log"):
+        steps = [line.split()[-1] for line in lines if f" {log} | " in line and "#0" not in line]
+        assert steps == ["before", "live", "rotated", "deployed"]
+    trivet("ssh", "--", "sh", "-c", "rm var/log/followed.log*")
 
 
 def test_a_pause_of_the_crons_is_a_note_and_outlasts_a_deploy(trivet: Command) -> None:

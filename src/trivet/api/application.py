@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The application's variables, crons and Magento settings."""
+"""The application's variables, crons, logs and Magento settings."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from trivet.errors import InputError
 from trivet.machines.app_access import crons
 from trivet.machines.app_access.application import connect_to_application
 from trivet.operations import magento, variables
+from trivet.operations.application import LogLine, Logs, follow_query, log_query, read_query
 from trivet.operations.grid_proxy import on_grid
 from trivet.operations.magento import BaseUrl, EncryptionKeys
 
@@ -118,6 +119,51 @@ class Crons:
     def resume(self) -> bool:
         """Resume the crons, and return whether they were paused."""
         return crons.resume_crons(self._environment.description)
+
+
+class LogReader:
+    """One or more logs, filtered on the nodes.
+
+    Args:
+        names: Names from ``Environment.log_names``.
+        node: Only this node.
+        lines: The number of most recent lines per log and node. Default: 100, or 10,000 with ``since``.
+        since: Only entries from these epoch seconds on, including those in rotated files.
+        grep: Only entries that contain one of these literal texts, ignoring case.
+    """
+
+    def __init__(
+        self,
+        environment: Environment,
+        names: Sequence[str] | str,
+        *,
+        node: str = "",
+        lines: int | None = None,
+        since: float | None = None,
+        grep: Sequence[str] | str = (),
+    ) -> None:
+        self._environment, self._node = environment, node
+        names, grep = ([value] if isinstance(value, str) else value for value in (names, grep))
+        self._query = log_query(names, lines, since, grep)
+
+    def read(self) -> Logs:
+        """Return the lines of all nodes, merged by time."""
+        return read_query(self._environment.description, self._query, self._node)
+
+    def follow(
+        self,
+        on_line: Callable[[LogLine], None],
+        *,
+        on_error: Callable[[str, str], None] = lambda _node, _error: None,
+        on_truncated: Callable[[str], None] = lambda _log: None,
+    ) -> dict[str, str]:
+        """Call ``on_line`` for each line until Ctrl-C, or until a callback raises. Return the errors by node.
+
+        Args:
+            on_error: Called with a node's name and an error, as soon as it occurs.
+            on_truncated: Called with the name of a log that has more than ``lines`` lines since ``since``.
+        """
+        return follow_query(self._environment.description, self._query, self._node, on_line, on_error, on_truncated)
 
 
 class Magento:
