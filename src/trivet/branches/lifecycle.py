@@ -25,9 +25,11 @@ from trivet.branches.variables import reparent, with_variables
 from trivet.branches.versions import check_php, for_branch, has_php, select_versions
 from trivet.changes.deploy.database_compatibility import check_database
 from trivet.changes.deploy.source import Source
+from trivet.containers.shell import remove_directory
 from trivet.errors import InputError
 from trivet.model.labels import label
 from trivet.release.build import BuildSettings
+from trivet.release.build.cache import workspace_directory
 
 SNAPSHOT_NAME = re.compile(rf"(?!{COPY_SNAPSHOT}$|{REPLICA_PREFIX})[a-z0-9][a-z0-9-]{{0,29}}")
 
@@ -59,12 +61,20 @@ class Integration:
         )
 
     def push(
-        self, project: str, branch: str, source: Source, log: Log, *, begin: Callable[[], None] = lambda: None
+        self,
+        project: str,
+        branch: str,
+        source: Source,
+        log: Log,
+        *,
+        begin: Callable[[], None] = lambda: None,
+        untrusted: bool = False,
     ) -> BranchEnvironment:
         """Build a release and deploy it to a branch's environment, creating the environment if necessary.
 
         Args:
             begin: Called after the checks and the build, before the environment is changed.
+            untrusted: Build without the project's variables and caches, and refuse an environment with a parent.
 
         Raises:
             TrivetError: The checks, the build or the deploy failed. The previous release stays active, and a partly
@@ -73,6 +83,11 @@ class Integration:
         prepare_machine(log)
         with self.registry.lock(project, branch):
             target = self.registry.find(project, branch) or self._draft(project, branch)
+            if untrusted and target.parent is not None:
+                raise InputError(
+                    f"{branch} has the data and variables of {target.parent}, which a fork must not get",
+                    f"trivet environment delete {branch}",
+                )
             is_active = target.state == ACTIVE
             if is_active:
                 self.members.require_reachable(target)
@@ -84,7 +99,8 @@ class Integration:
                     check_php(target, opened.application)
                 else:
                     select_versions(target, opened.application)
-                settings = for_branch(with_variables(self._builds(project), self.registry.lineage(target)), target)
+                builds = self._untrusted_builds(project, branch) if untrusted else self._builds(project)
+                settings = for_branch(with_variables(builds, self.registry.lineage(target)), target)
                 check_before_build(opened, target, settings, log)
                 limits = memory_limit_mib(item.type for item in opened.project.services)
                 member = target.member if is_active else self._provisioner.place_new(limits, None, log, target.id)
@@ -105,6 +121,17 @@ class Integration:
                     self._provisioner.create_containers(created, opened, log)
                     self._provisioner.deploy(created, opened, release, log)
                 return created
+
+    def _untrusted_builds(self, project: str, branch: str) -> BuildSettings:
+        """The name selects the caches, in which a build could read private packages or plant its own."""
+        name = f"{project}.{environment_id(project, branch)}"
+        return replace(self._builds(project), project=name, variables={}, secrets={})
+
+    def remove_untrusted_cache(self, project: str, branch: str) -> None:
+        """Remove the caches that untrusted pushes to a branch have left, even if they created no environment."""
+        settings = self._untrusted_builds(project, branch)
+        remove_directory(settings.cache / settings.project)
+        remove_directory(workspace_directory(settings.cache, settings.project, ""))
 
     def branch(self, project: str, branch: str, parent: str, log: Log) -> BranchEnvironment:
         """Create a branch environment from the current code and data of ``parent``.
