@@ -26,12 +26,13 @@ EXAMPLES = r"""
 RETURN = r"""
 _raw:
   description:
-    - One dictionary. C(projects) maps each name to its C(branches), C(pushers) and C(roles). C(keys) lists each SSH
-      key once, with its C(name). C(roles) lists the valid roles.
+    - One dictionary. C(projects) maps each name to its C(branches), C(pushers), C(roles) and any C(previews). C(keys)
+      lists each SSH key once, with its C(name). C(roles) lists the valid roles.
   type: list
   elements: dict
 """
 
+from dataclasses import asdict
 from typing import Any
 
 from ansible.errors import AnsibleLookupError
@@ -58,6 +59,7 @@ class LookupModule(LookupBase):
                         "integration": project.integration,
                         "origin": project.origin,
                         "roles": {name: dict(user_roles) for name, user_roles in project.roles.items()},
+                        **({"previews": asdict(project.previews)} if project.previews else {}),
                     }
                     for name, project in validated.items()
                 },

@@ -18,9 +18,12 @@
   register: __grid_webhook_files
   changed_when: "'made' in __grid_webhook_files.stdout"
 
-- name: Write the webhook unit
+- name: Write the webhook unit, and let it update previews
   trivet.commerce.files:
+    directories:
+      - {path: "{{ __grid_root }}/previews", group: "{{ __grid_account }}", mode: "0750"}
     files:
+      - {src: previews-sudoers.j2, dest: /etc/sudoers.d/trivet-previews, mode: "0440", validate: visudo -cf %s}
       - {src: webhook.service.j2, dest: /etc/systemd/system/trivet-webhook.service}
     pending:
       - {reload: trivet-webhook, path: /trivet-webhook\.service$}

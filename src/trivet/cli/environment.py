@@ -14,9 +14,11 @@ from rich.table import Table
 
 from trivet.api import Branch, Environment, Grid
 from trivet.api._cli import qualified_branch, serve_auto_resume
+from trivet.cli import preview
 from trivet.cli.arguments import Json, Yes
 from trivet.cli.grid_proxy import forward_to_grid
 from trivet.cli.output import Output, Parts, table_of
+from trivet.cli.preview import ProjectName
 from trivet.cli.progress import log_listener
 from trivet.errors import InputError
 from trivet.model.labels import label
@@ -37,13 +39,10 @@ class SyncScope(StrEnum):
 
 snapshots = typer.Typer(no_args_is_help=True, help="Create, list and restore snapshots of a branch's data.")
 app.add_typer(snapshots, name="snapshot")
+app.add_typer(preview.app, name="preview")
 
 SnapshotName = Annotated[str, typer.Argument(metavar="SNAPSHOT", help="Lower-case letters, digits, dashes.")]
 BranchName = Annotated[str, typer.Argument(metavar="BRANCH", help="BRANCH or PROJECT:BRANCH.")]
-ProjectName = Annotated[
-    str,
-    typer.Option("--project", "-p", metavar="NAME", help="Project or ENV, if ambiguous."),
-]
 
 
 def branch(

@@ -9,10 +9,11 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from trivet.errors import InputError
+from trivet.model.previews import PreviewSettings, parse_previews
 from trivet.model.roles import Roles, parse_roles
 
 VARIABLE = "trivet_projects"
-KEYS = ("branches", "keys", "roles", "integration", "origin")
+KEYS = ("branches", "keys", "roles", "integration", "origin", "previews")
 _PROJECT = re.compile(r"[a-z][a-z0-9-]{0,38}")
 _USER_NAME = re.compile(r"[a-z0-9][a-z0-9._-]{0,63}")
 # A subset of git-check-ref-format(1) that never needs quoting.
@@ -37,6 +38,7 @@ class GitProject:
         integration: Whether each branch that is not in ``branches`` gets its own environment on the grid machine.
         roles: Roles by user and branch.
         origin: The URL of an upstream repository whose pushes are mirrored; empty for none.
+        previews: Set if the pull requests of ``origin`` get environments.
     """
 
     branches: Mapping[str, str]
@@ -44,6 +46,7 @@ class GitProject:
     integration: bool = False
     roles: Roles = field(default_factory=dict)
     origin: str = ""
+    previews: PreviewSettings | None = None
 
     @property
     def pushers(self) -> tuple[str, ...]:
@@ -93,7 +96,10 @@ def _parse_project(name: str, value: Any, where: str) -> GitProject:
     origin = str(value.get("origin") or "")
     if origin and not _ORIGIN.fullmatch(origin):
         raise InputError(f"{where}.origin is {origin!r}; it must be a Git URL such as git@github.com:me/shop.git")
-    return GitProject({str(k): str(v) for k, v in branches.items()}, checked, integration, roles, origin)
+    previews = parse_previews(value.get("previews"), origin, f"{where}.previews")
+    if previews and previews.parent and (previews.parent in branches or not _BRANCH.fullmatch(previews.parent)):
+        raise InputError(f"{where}.previews.parent is {previews.parent!r}; it must name a branch environment")
+    return GitProject({str(k): str(v) for k, v in branches.items()}, checked, integration, roles, origin, previews)
 
 
 def _key_problem(key: str) -> str:

@@ -32,6 +32,7 @@ from trivet.paths import environments_directory
 from trivet.push import activity
 from trivet.push.activity import Activity
 from trivet.push.merge import Branches
+from trivet.push.preview_store import check_not_reserved
 from trivet.push.ref_checks import check_ref_names
 from trivet.push.refs import BRANCH, Push
 from trivet.push.settings import ACTIVITIES, FILE, Project, read_settings
@@ -174,7 +175,7 @@ def acting_person() -> str:
 
 
 @contextmanager
-def record_activity(kind: str, project: str, branch: str, log: Log) -> Iterator[Log]:
+def record_activity(kind: str, project: str, branch: str, log: Log, *, commit: str = "") -> Iterator[Log]:
     """Record an action on a branch environment as an activity, with its log, user and result.
 
     Nothing is recorded if the ``grid`` role has not run here, or if the console already records the action.
@@ -182,7 +183,7 @@ def record_activity(kind: str, project: str, branch: str, log: Log) -> Iterator[
     if not ACTIVITIES.is_dir() or activity.ACTIVITY_VARIABLE in os.environ:
         yield log
         return
-    push = Push(branch, environment_id(project, branch), "", "")
+    push = Push(branch, environment_id(project, branch), "", commit)
     record = Activity.begin(ACTIVITIES, log, kind=kind, project=project, push=push, by=acting_person())
     try:
         yield record.line
@@ -213,7 +214,8 @@ def merge_branch(project: str, source: str, target: str, log: Log) -> str:
 
 
 def check_branch_name(project: str, branch: str) -> None:
-    """Raise InputError if Git cannot store this branch name alongside the project's existing branches."""
+    """Raise InputError if the name is a preview's, or Git cannot store it alongside the project's branches."""
+    check_not_reserved(project, branch)
     if project in (projects := _configured_projects()):
         check_ref_names([f"{BRANCH}{branch}"], Branches(projects[project].repository, acting_person()).refs())
 

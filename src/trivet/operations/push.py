@@ -23,6 +23,7 @@ from trivet.operations.integration import local_integration
 from trivet.push import activity, messages, ref_checks, repository
 from trivet.push.activity import Activity, Record, activities
 from trivet.push.client import Client
+from trivet.push.preview_store import check_not_reserved
 from trivet.push.queue import Queue, find_superseding_push
 from trivet.push.refs import BRANCH, Push, parse_refs, resolve_push
 from trivet.push.settings import ACTIVITIES, CONVERGE_HINT, Project, read_settings
@@ -81,6 +82,8 @@ def receive(name: str, lines: Iterable[str], *, by: str, quarantine: str, output
         for ref in refs:
             project.require_role(by, CONTRIBUTOR, ref.name.removeprefix(BRANCH))
         push = resolve_push(refs, project)
+        if push is not None and push.branch not in project.branches:
+            check_not_reserved(name, push.branch)
         ref_checks.check_refs(project.repository, refs, quarantine)
     except TrivetError as error:
         output(f"E: {error.message}")

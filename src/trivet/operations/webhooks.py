@@ -9,7 +9,7 @@ from trivet.errors import InputError
 from trivet.operations.integration import local_integration, resolve_project
 from trivet.operations.serializable import Serializable
 from trivet.push.settings import CONVERGE_HINT, FILE, read_settings
-from trivet.push.webhook import PATH, SECRETS_DIRECTORY
+from trivet.push.webhook import SECRETS_DIRECTORY, webhook_address
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +45,7 @@ def webhook_of(name: str) -> Webhook:
     return Webhook(
         project=project.name,
         origin=project.origin,
-        address=f"https://{settings.domain}{PATH}{project.name}",
+        address=webhook_address(settings.domain, project.name),
         secret=secret.read_text(encoding="ascii").strip(),
         deploy_key=key.read_text(encoding="ascii").strip(),
     )

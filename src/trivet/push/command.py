@@ -19,7 +19,7 @@ from trivet.push.ssh_commands import SSH_ACTIONS, format_error, is_ssh_command
 
 GIT, SUDO = "/usr/bin/git", "/usr/bin/sudo"
 SSH_COMMAND_HANDLER = "/usr/local/lib/trivet/act"
-"""Apart from the push hook, the only program that the account may run as root. It takes a user and a command."""
+"""The account may run it as root, like the push hook and the update of previews. It takes a user and a command."""
 PATH = "/usr/local/bin:/usr/bin:/bin"
 _GIT_COMMAND = re.compile(
     r"git[- ](?P<verb>receive-pack|upload-pack) (?P<quote>'?)/?(?P<project>[a-z][a-z0-9-]{0,38})(?:\.git)?/?(?P=quote)"

@@ -78,9 +78,9 @@ class Branches:
             ChangeHalted: The push was refused or failed.
         """
         theirs, ours = self._require_commit(source), self._require_commit(target)
-        if self._is_ancestor(theirs, ours):
+        if self.is_ancestor(theirs, ours):
             raise InputError(f"nothing to merge: {target} already contains {source}")
-        commit = theirs if self._is_ancestor(ours, theirs) else self._create_merge_commit(source, theirs, target, ours)
+        commit = theirs if self.is_ancestor(ours, theirs) else self._create_merge_commit(source, theirs, target, ours)
         if not self._push(f"{commit}:{BRANCH}{target}", on_line):
             raise ChangeHalted(
                 f"{source} was not merged into {target}: see the log of the push", "trivet activity list"
@@ -94,9 +94,22 @@ class Branches:
             InputError: The fetch failed.
         """
         tracking_ref = f"{UPSTREAM_REFS}{branch}"
-        fetch = ("-c", "fetch.fsckObjects=true", "fetch", "--quiet", "--no-tags", "--no-write-fetch-head")
-        self._git_output(*fetch, "--end-of-options", origin, f"+{BRANCH}{branch}:{tracking_ref}")
+        self.fetch(origin, f"{BRANCH}{branch}", tracking_ref)
         return self._push(f"+{tracking_ref}:{BRANCH}{branch}", on_line)
+
+    def fetch(self, origin: str, ref: str, local_ref: str) -> str:
+        """Fetch a ref from the upstream repository, and return its commit. Raise an InputError if that fails."""
+        fetch = ("-c", "fetch.fsckObjects=true", "fetch", "--quiet", "--no-tags", "--no-write-fetch-head")
+        self._git_output(*fetch, "--end-of-options", origin, f"+{ref}:{local_ref}")
+        return self._git_output("rev-parse", "--verify", local_ref).strip()
+
+    def upstream_branches(self, origin: str) -> set[str]:
+        lines = self._git_output("ls-remote", "--heads", "--end-of-options", origin).split("\n")
+        return {line.partition(f"\t{BRANCH}")[2] for line in lines if line}
+
+    def delete_ref(self, name: str) -> None:
+        """Delete a ref, if it exists, without running the hook."""
+        self._git_output("update-ref", "-d", name)
 
     def _push(self, refspec: str, on_line: LineCallback) -> bool:
         """Push to this same repository, which triggers the deploy hook. Return whether the push was accepted."""
@@ -118,7 +131,7 @@ class Branches:
             raise InputError(f"{self._repository.name} has no branch {branch}", f"git push trivet {branch}")
         return commit
 
-    def _is_ancestor(self, ancestor: str, descendant: str) -> bool:
+    def is_ancestor(self, ancestor: str, descendant: str) -> bool:
         return self._git("merge-base", "--is-ancestor", ancestor, descendant).returncode == 0
 
     def _create_merge_commit(self, source: str, theirs: str, target: str, ours: str) -> str:
