@@ -8,6 +8,7 @@ grid_acme: false
 grid_idle_minutes: 60
 grid_cron_minutes: 5
 grid_replicate_hours: 4
+grid_nightly_exports: true
 grid_login: false
 grid_login_password: ""
 grid_console: false

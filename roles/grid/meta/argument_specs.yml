@@ -40,6 +40,10 @@ argument_specs:
         description: Hours between copies of branch data to another grid machine; 0 disables it.
         type: int
         default: 4
+      grid_nightly_exports:
+        description: Sanitize the newest backup every night for C(export db), if the branch has rules.
+        type: bool
+        default: true
       grid_login:
         description: Require HTTP authentication, as user C(trivet), for branch environments.
         type: bool

@@ -72,18 +72,23 @@
       {{ hostvars[answer.item].ansible_host }} {{ answer.stdout.split()[:2] | join(' ') }}
       {% endfor %}
 
-- name: Enable or disable backup verification
+- name: Enable or disable backup verification and nightly exports
   trivet.commerce.command:
     script: |
+      set -e
       systemctl daemon-reload
-      state=$(systemctl is-active {{ __grid_timer }} || :)
-      if test {{ lookup('trivet.commerce.contract', 'backup_enabled') | ternary('yes', 'no') }} = yes; then
-        test "$state" = active || { systemctl enable --quiet --now {{ __grid_timer }} && echo begun; }
-      elif test "$state" = active; then
-        systemctl disable --quiet --now {{ __grid_timer }}
-        echo ended
-      fi
-  register: __grid_verify
-  changed_when: __grid_verify.stdout | length > 0
+      timer() {
+        state=$(systemctl is-active "$1" || :)
+        if test "$2" = yes; then
+          test "$state" = active || { systemctl enable --quiet --now "$1"; echo begun; }
+        elif test "$state" = active; then
+          systemctl disable --quiet --now "$1"
+          echo ended
+        fi
+      }
+      timer trivet-verify@{{ __grid_inventory.label }}.timer {{ __grid_backups | bool | ternary('yes', 'no') }}
+      timer trivet-export@{{ __grid_inventory.label }}.timer {{ (__grid_backups | bool and grid_nightly_exports | bool) | ternary('yes', 'no') }}
+  register: __grid_timers
+  changed_when: __grid_timers.stdout | length > 0
   vars:
-    __grid_timer: trivet-verify@{{ __grid_inventory.label }}.timer
+    __grid_backups: "{{ lookup('trivet.commerce.contract', 'backup_enabled') }}"

@@ -52,6 +52,8 @@ __grid_files:
   - {src: sshd.conf.j2, dest: /etc/ssh/sshd_config.d/trivet-grid.conf, validate: sshd -t -f %s}
   - {src: verify.service.j2, dest: /etc/systemd/system/trivet-verify@.service}
   - {src: verify.timer.j2, dest: /etc/systemd/system/trivet-verify@.timer}
+  - {src: export.service.j2, dest: /etc/systemd/system/trivet-export@.service}
+  - {src: export.timer.j2, dest: /etc/systemd/system/trivet-export@.timer}
   - {src: replicate.service.j2, dest: /etc/systemd/system/trivet-replicate.service}
   - {src: replicate.timer.j2, dest: /etc/systemd/system/trivet-replicate.timer}
   - {src: authorized_keys.j2, dest: "{{ __grid_settings }}/git-keys"}

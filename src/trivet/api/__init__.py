@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from trivet.api.application import Crons, Magento, Variables
     from trivet.api.data import Database, Mounts
     from trivet.api.environment import Environment
+    from trivet.api.export import Exports
     from trivet.api.grid import Branch, Grid
     from trivet.api.guard import Guard
     from trivet.api.integrity import Integrity
@@ -49,6 +50,7 @@ __all__ = [
     "Crons",
     "Database",
     "Environment",
+    "Exports",
     "Grid",
     "Guard",
     "Integrity",

@@ -70,6 +70,7 @@ COMMANDS = {
     "restore": Command(DATA, "restore.restore"),
     "sync": Command(DATA, "sync.synchronize"),
     "db": Command(DATA, "db.app"),
+    "export": Command(DATA, "export.app"),
     "mount": Command(DATA, "mount.app"),
     "backup": Command(DATA, "backup.app"),
     "environment": Command(BRANCHES, "environment.app", {"create": "environment.branch"}),

@@ -16,6 +16,7 @@ BRANCH, MERGE, ROLLBACK, RECOVER = "branch", "environment merge", "rollback", "r
 GUARD_PAGE = "guard"
 
 _YES = ("--yes",)
+_TO_STDOUT = ("--file", "-")
 _LOG_OPTIONS = {**OUTPUT_OPTIONS, "--lines": VALUE, "-n": VALUE, "--follow": FLAG, "-f": FLAG}
 _RELATIONSHIP = {"--relationship": VALUE, "-r": VALUE}
 _PATH = r"(?![-/])(?!(.*/)?\.\.(/|$))[^\x00-\x1f\x7f-\x9f]+"
@@ -159,7 +160,10 @@ ACTIONS: Mapping[str, Action] = {
     "logs": Action(CONTRIBUTOR, _LOG_OPTIONS),
     "relationships": Action(CONTRIBUTOR),
     "db sql": Action(CONTRIBUTOR, _RELATIONSHIP, rest=True),
-    "db dump": Action(CONTRIBUTOR, _RELATIONSHIP, added=("--file", "-")),
+    "db dump": Action(CONTRIBUTOR, _RELATIONSHIP, added=_TO_STDOUT),
+    "export db": Action(CONTRIBUTOR, {}, added=_TO_STDOUT),
+    "export media": Action(CONTRIBUTOR, {"--mount": VALUE}, added=_TO_STDOUT),
+    "export refresh": Action(CONTRIBUTOR),
     "mount list": Action(CONTRIBUTOR),
     "cron list": Action(CONTRIBUTOR),
     "cron run": Action(CONTRIBUTOR),

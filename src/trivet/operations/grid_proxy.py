@@ -4,14 +4,17 @@
 from __future__ import annotations
 
 import json
+import shutil
 import subprocess
 import tempfile
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from typing import Any, TypeVar, cast
+from typing import IO, Any, TypeVar, cast
 
-from trivet.errors import RemoteError
+from trivet.machines.app_access.failure import remote_failure
 from trivet.operations.integration import Log, grid_command
+
+GRID_MACHINE = "the grid machine"
 
 Result = TypeVar("Result")
 
@@ -43,7 +46,22 @@ def on_grid(
                 else:
                     result = document
         if process.returncode != 0 and result is None:
-            errors.seek(0)
-            message, _, advice = errors.read().decode(errors="replace").strip().partition("\n  next: ")
-            raise RemoteError(f"the grid machine: {message.removeprefix('error: ')}", advice or None)
+            raise remote_failure(GRID_MACHINE, errors, process.returncode)
     return cast(Result, result)
+
+
+def copy_from_grid(name: str, argv: Sequence[str], target: IO[bytes]) -> bool:
+    """Copy the output of ``trivet ARGV`` on the grid machine of ENV. Return False if this is that machine.
+
+    Raises:
+        RemoteError: The command failed, so the output is incomplete.
+    """
+    if (command := grid_command(name, name, argv, terminal=False)) is None:
+        return False
+    with tempfile.TemporaryFile() as errors:
+        with command.read.running(stdout=subprocess.PIPE, stderr=errors) as process:
+            assert process.stdout is not None
+            shutil.copyfileobj(process.stdout, target)
+        if process.returncode != 0:
+            raise remote_failure(GRID_MACHINE, errors, process.returncode)
+    return True

@@ -17,6 +17,7 @@ from trivet.node.health import formats
 FILE = Path("/etc/trivet/projects.json")
 REPOSITORIES = Path("/srv/trivet/git")
 ACTIVITIES = Path("/srv/trivet/activities")
+EXPORTS = Path("/srv/trivet/exports")
 DOMAIN = "integration.internal"
 CONVERGE_HINT = "trivet converge ENV, on the controller"
 

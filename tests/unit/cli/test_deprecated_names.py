@@ -67,8 +67,8 @@ def test_help_lists_only_the_current_command(deprecated: str, current: str) -> N
     assert is_listed(current) and not is_listed(deprecated)
 
 
-def test_help_lists_at_most_38_top_level_commands() -> None:
-    assert 0 < len(listed_commands([])) <= 38
+def test_help_lists_at_most_41_top_level_commands() -> None:
+    assert 0 < len(listed_commands([])) <= 41
 
 
 @pytest.mark.parametrize(

@@ -320,6 +320,19 @@ def data(trivet, programs, server):
 
 
 @section
+def exports(trivet, programs, server):
+    settings, repository = programs.root / "etc/trivet/projects.json", programs.root / "srv/trivet/git/live.git"
+    write(settings, {"queue_seconds": 1, "projects": {"live": {"branches": {"main": "shop"}, "pushers": []}}})
+    git("clone", "--quiet", "--bare", "project", str(repository))
+    trivet("export db shop --json", "nothing is sanitized yet")
+    trivet("export refresh shop --json")
+    trivet("export db shop --json")
+    trivet("export media shop --json")
+    settings.unlink()
+    shutil.rmtree(programs.root / "srv/trivet/activities")
+
+
+@section
 def repairs(trivet, programs, server):
     trivet("agent pause test --json")
     trivet("clean test --plan --json")

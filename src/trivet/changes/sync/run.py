@@ -26,7 +26,7 @@ from trivet.machines.app_access.application import ApplicationClient, DumpChoice
 from trivet.machines.app_access.streams import Sink
 from trivet.machines.remote import Nodes, observe
 from trivet.machines.scratch import ScratchDatabase, scratch_database, scratch_image
-from trivet.model import Node
+from trivet.model import Environment, Node
 from trivet.node.common.row_counts import count_differences, row_counts
 from trivet.node.health.facts import LeaseMode
 from trivet.node.services.backup.catalogue import Backup
@@ -134,13 +134,13 @@ class _DatabaseSync:
 
     def _fetch(self, server: ScratchDatabase) -> str:
         """Copy the source into the scratch database, and return the SQL of its triggers."""
-        if self._plan.backup is not None:
-            return self._restore(server, self._plan.backup)
         source, relationship = self._plan.source, self._plan.relationship
+        name = _database_name(source, self._plan)
+        if self._plan.backup is not None:
+            return restore_backup(server, source.environment, self._plan.backup, name, self._log)
         self._log(f"reading {self._plan.size_bytes / MIB:.0f} MiB from {source.environment.name}")
         server.sql(CREATE_DATABASES)
-        name = _database_name(source, self._plan)
-        ignore_options = self._skip_broken_views(source.query(relationship, broken_views(name)), name)
+        ignore_options = _skip_broken_views(source.query(relationship, broken_views(name)), name, self._log)
         with _sql_sink(server, DATA) as stream:
             choice = DumpChoice(options=("--skip-triggers", *ignore_options))
             source.dump(relationship, stream, self._progress("MiB read"), choice)
@@ -148,33 +148,6 @@ class _DatabaseSync:
         choice = DumpChoice(options=("--no-create-info", "--triggers", *ignore_options), schema_only=True)
         source.dump(relationship, triggers, lambda _count: None, choice)
         return _strip_definers(triggers.getvalue())
-
-    def _restore(self, server: ScratchDatabase, backup: Backup) -> str:
-        """Like :meth:`_fetch`, but read from a backup of the source."""
-        self._log(f"restoring the database of {backup.id}")
-        server.stop()
-        directory = server.data_directory
-        with (
-            Nodes(self._plan.source.environment) as nodes,
-            stream_backup(reachable_node(nodes), backup, "database") as stream,
-        ):
-            server.run(["sh", "-ec", UNPACK_SCRIPT, "sh", directory], stdin=stream, timeout=STATEMENT_SECONDS)
-        server.start()
-        name = _database_name(self._plan.source, self._plan)
-        server.sql(CREATE_DATABASES)
-        ignore_options = self._skip_broken_views(server.sql(broken_views(name)), name)
-        dump = [*DUMP, "--skip-triggers", *ignore_options, name]
-        with server.stream(dump) as process, _sql_sink(server, DATA) as stream:
-            assert process.stdout is not None
-            while block := process.stdout.read(MIB):
-                stream.write(block)
-        triggers = server.run([*DUMP, "--no-data", "--no-create-info", *ignore_options, name])
-        return _strip_definers(triggers.encode())
-
-    def _skip_broken_views(self, views: str, database: str) -> list[str]:
-        for view in views.splitlines():
-            self._log(f"skipping the view {view}: it refers to something that does not exist")
-        return [f"--ignore-table={database}.{view}" for view in views.splitlines()]
 
     def _sanitize(self, server: ScratchDatabase) -> None:
         rules = self._plan.rules
@@ -268,6 +241,31 @@ class _DatabaseSync:
                 self._log(f"{count // MIB} {unit}")
 
         return log
+
+
+def restore_backup(server: ScratchDatabase, source: Environment, backup: Backup, name: str, log: LogFunction) -> str:
+    """Copy a database of a backup into the scratch database :data:`DATA`, and return the SQL of its triggers."""
+    log(f"restoring the database of {backup.id}")
+    server.stop()
+    directory = server.data_directory
+    with Nodes(source) as nodes, stream_backup(reachable_node(nodes), backup, "database") as stream:
+        server.run(["sh", "-ec", UNPACK_SCRIPT, "sh", directory], stdin=stream, timeout=STATEMENT_SECONDS)
+    server.start()
+    server.sql(CREATE_DATABASES)
+    ignore_options = _skip_broken_views(server.sql(broken_views(name)), name, log)
+    dump = [*DUMP, "--skip-triggers", *ignore_options, name]
+    with server.stream(dump) as process, _sql_sink(server, DATA) as sink:
+        assert process.stdout is not None
+        while block := process.stdout.read(MIB):
+            sink.write(block)
+    triggers = server.run([*DUMP, "--no-data", "--no-create-info", *ignore_options, name])
+    return _strip_definers(triggers.encode())
+
+
+def _skip_broken_views(views: str, database: str, log: LogFunction) -> list[str]:
+    for view in views.splitlines():
+        log(f"skipping the view {view}: it refers to something that does not exist")
+    return [f"--ignore-table={database}.{view}" for view in views.splitlines()]
 
 
 @contextmanager
