@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from trivet.operations.builds import build_release, clear_build_cache, prepare_for_builds
     from trivet.operations.clean import clean, left_behind
     from trivet.operations.converge import converge
+    from trivet.operations.ddev import ddev_files, init_ddev
     from trivet.operations.events import events
     from trivet.operations.exclusive import run_exclusively
     from trivet.operations.load_test import measured, reported
@@ -72,7 +73,9 @@ __all__ = [
     "clear_build_cache",
     "converge",
     "create_inventory",
+    "ddev_files",
     "events",
+    "init_ddev",
     "init_project",
     "inventory_settings",
     "known_environments",

@@ -13,11 +13,22 @@ from rich.table import Table
 from rich.text import Text
 
 from trivet import model
-from trivet.api import Grid, Project, ProjectFinding, check_project, init_project, load_environment, recipe_files
+from trivet.api import (
+    Grid,
+    Project,
+    ProjectFinding,
+    check_project,
+    ddev_files,
+    init_ddev,
+    init_project,
+    load_environment,
+    recipe_files,
+)
 from trivet.api._cli import load_user_environment
 from trivet.cli.arguments import Json, Repository
 from trivet.cli.grid_proxy import forward_to_grid
 from trivet.cli.output import Output, table_of
+from trivet.errors import InputError
 
 app = typer.Typer(no_args_is_help=True, help="Check a repository, write its project files, or show its webhook.")
 
@@ -77,6 +88,9 @@ def init(
     directory: Repository = Path(),
     environment: Annotated[str, typer.Option(help="Choose the PHP version for this environment.")] = "",
     show: Annotated[bool, typer.Option("--print", help="Only print the files.")] = False,
+    ddev: Annotated[bool, typer.Option("--ddev", help="Write only the provider for `ddev pull trivet`.")] = False,
+    grid: Annotated[str, typer.Option(metavar="git@HOST", help="For --ddev. Default: the Git remote trivet.")] = "",
+    branch: Annotated[str, typer.Option(help="For --ddev. Default: production.")] = "",
     json: Json = False,
 ) -> None:
     """Write the built-in recipe into a repository as editable files.
@@ -86,15 +100,17 @@ def init(
     Example: trivet project init ~/project --environment shop
     """
     output = Output(json)
-    target = load_environment(environment) if environment else "production"
+    if environment if ddev else grid or branch:
+        raise InputError("--ddev takes --grid and --branch; the recipe takes --environment", "trivet project init -h")
+    target, branch = load_environment(environment) if environment else "production", branch or "production"
     if show:
-        files = recipe_files(directory, environment=target)
+        files = ddev_files(directory, grid=grid, branch=branch) if ddev else recipe_files(directory, environment=target)
         if json:
             output.data({"files": files})
         else:
             typer.echo("\n".join(f"# ---- {name} ----\n{text}" for name, text in files.items()), nl=False)
         return
-    written = init_project(directory, environment=target)
+    written = init_ddev(directory, grid=grid, branch=branch) if ddev else init_project(directory, environment=target)
     output.data({"written": written}, Text(f"wrote {', '.join(written)} in {directory}\nnext: commit them"))
 
 

@@ -194,6 +194,7 @@ def projects(trivet, programs, server):
     if trivet("project init magento --print --json"):  # Earlier releases refused a plain Magento.
         trivet("project check magento --json")
     trivet("project init magento --json")
+    trivet("project init magento --ddev --grid git@grid.example --json")
     with replying(programs, "sh /.*/build-hook", Reply(code=1)):
         trivet("build project --json", "the hook fails")
     trivet("build project --clear-cache --json")
