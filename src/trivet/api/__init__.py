@@ -40,6 +40,7 @@ if TYPE_CHECKING:
     from trivet.operations.recover import plan as plan_recovery
     from trivet.operations.recover import recover
     from trivet.operations.runs import run_details, runs
+    from trivet.operations.tunnel import Tunnel
     from trivet.release.build import BuildSettings, Release, Tree, tree_of_directory
     from trivet.release.project import Project, ProjectFinding
     from trivet.version import trivet_version
@@ -65,6 +66,7 @@ __all__ = [
     "ProviderCatalog",
     "Release",
     "Tree",
+    "Tunnel",
     "Variables",
     "build_release",
     "chaos_scenarios",

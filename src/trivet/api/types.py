@@ -76,6 +76,7 @@ if TYPE_CHECKING:
     from trivet.operations.recover import Recovery, RecoveryPlan
     from trivet.operations.restore import RestoreRequest
     from trivet.operations.sync import PreparedSync
+    from trivet.operations.tunnel import TunnelEndpoint
     from trivet.operations.upload import UploadResult
     from trivet.probe import ProbeReport, ProbeSettings
     from trivet.probe.capacity import Capacity
@@ -168,6 +169,7 @@ __all__ = [
     "StopRequest",
     "Timeline",
     "Transferred",
+    "TunnelEndpoint",
     "UploadResult",
     "Variable",
     "Verification",

@@ -62,6 +62,7 @@ COMMANDS = {
     "ssh": Command(APPLICATION, "app_access.ssh"),
     "logs": Command(APPLICATION, "app_access.logs"),
     "relationships": Command(APPLICATION, "app_access.relationships"),
+    "tunnel": Command(APPLICATION, "tunnel.tunnel"),
     "variable": Command(APPLICATION, "variable.app"),
     "cron": Command(APPLICATION, "cron.app"),
     "cache": Command(APPLICATION, "cache.app"),

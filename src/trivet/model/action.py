@@ -124,6 +124,7 @@ class Action:
         cluster: Whether the command needs an inventory. Such commands are not offered over SSH, which cannot
             show a plan or record an activity.
         from_parent: Whether the command copies the parent's data, and so requires the role on the parent too.
+        admin_options: The options that require the admin role on a branch that deploys to a cluster.
     """
 
     role: str
@@ -134,3 +135,4 @@ class Action:
     cluster: bool = False
     from_parent: bool = False
     form: Form | None = None
+    admin_options: tuple[str, ...] = ()

@@ -159,6 +159,9 @@ ACTIONS: Mapping[str, Action] = {
     "ssh": Action(CONTRIBUTOR, {}, rest=True),
     "logs": Action(CONTRIBUTOR, _LOG_OPTIONS),
     "relationships": Action(CONTRIBUTOR),
+    "tunnel": Action(
+        CONTRIBUTOR, {"--write": FLAG, "--application": VALUE}, added=("--stdio",), admin_options=("--write",)
+    ),
     "db sql": Action(CONTRIBUTOR, _RELATIONSHIP, rest=True),
     "db dump": Action(CONTRIBUTOR, _RELATIONSHIP, added=_TO_STDOUT),
     "export db": Action(CONTRIBUTOR, {}, added=_TO_STDOUT),

@@ -18,7 +18,7 @@ from trivet.branches.state import Registry
 from trivet.errors import InputError
 from trivet.model import action_table
 from trivet.model.action import Action
-from trivet.model.roles import USER_VARIABLE, VIEWER, encode_user
+from trivet.model.roles import ADMIN, USER_VARIABLE, VIEWER, encode_user
 from trivet.paths import environments_directory
 from trivet.push.settings import Project, Settings, read_settings
 
@@ -67,6 +67,8 @@ def authorize(settings: Settings, registry: Registry, user: str, command: str) -
     project, branch = _resolve_branch(settings, registry, user, positionals[0])
     for affected_branch in (branch, *_source_branches(name, positionals, registry, project.name, branch)):
         project.require_role(user, action.role, affected_branch)
+    if branch in project.branches and set(options) & set(action.admin_options):
+        project.require_role(user, ADMIN, branch)
     if action.rest:
         # As with plain SSH, the rest is one string for a shell. For `db sql` it is one query.
         positionals = [

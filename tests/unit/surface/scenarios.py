@@ -232,6 +232,11 @@ def deploys(trivet, programs, server):
 @section
 def application(trivet, programs, server):
     trivet("relationships test --json")
+    service = {"scheme": "mysql", "type": "mysql:10.11", "host": "127.0.0.1", "port": 3306, "path": "store"}
+    encoded = base64.b64encode(json.dumps({"database": [service]}).encode()).decode()
+    with replying(programs, "printenv", encoded), patch("signal.pause", side_effect=KeyboardInterrupt):
+        trivet("tunnel test --json")
+        trivet("tunnel test --stdio --json")
     trivet("ssh test -- true")
     with replying(programs, "shell -- false", Reply(code=7)):
         trivet("ssh test -- false")
