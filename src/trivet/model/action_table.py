@@ -17,7 +17,11 @@ GUARD_PAGE = "guard"
 
 _YES = ("--yes",)
 _TO_STDOUT = ("--file", "-")
-_LOG_OPTIONS = {**OUTPUT_OPTIONS, "--lines": VALUE, "-n": VALUE, "--follow": FLAG, "-f": FLAG}
+_LOG_OPTIONS = {
+    **OUTPUT_OPTIONS,
+    **dict.fromkeys(("--lines", "-n", "--since", "--grep"), VALUE),
+    **dict.fromkeys(("--follow", "-f"), FLAG),
+}
 _RELATIONSHIP = {"--relationship": VALUE, "-r": VALUE}
 _PATH = r"(?![-/])(?!(.*/)?\.\.(/|$))[^\x00-\x1f\x7f-\x9f]+"
 """Matches any relative path without ``..``, control characters or a leading dash."""

@@ -138,3 +138,33 @@ def test_no_input_produces_a_disallowed_option(registry: Registry, verb: str, pa
         options = words[len(verb.split()) : words.index("--")]
         assert all(word in found.options or word in found.added for word in options if word.startswith("-"))
         assert words[words.index("--") + 1].startswith("shop:")
+
+
+@pytest.mark.parametrize(
+    ("person", "asked", "words"),
+    [
+        ("ben", "export db production", "export db --file - -- shop:production"),
+        ("ben", "export media production --mount a", "export media --file - --mount a -- shop:production"),
+        ("ben", "export refresh production", "export refresh -- shop:production"),
+        ("ben", "tunnel production database", "tunnel --stdio -- shop:production database"),
+        ("ben", "tunnel feature --write", "tunnel --stdio --write -- shop:feature"),
+        ("anna", "tunnel production redis --write", "tunnel --stdio --write -- shop:production redis"),
+        ("ben", "logs main error php --since 1h --grep -x", "logs --since 1h --grep -x -- shop:main error php"),
+    ],
+)
+def test_allows_exports_tunnels_and_log_filters(registry: Registry, person: str, asked: str, words: str) -> None:
+    assert authorize(SETTINGS, registry, person, asked) == words.split()
+
+
+@pytest.mark.parametrize(
+    ("person", "asked", "words"),
+    [
+        *(("vera", f"{verb} production", "role viewer") for verb in ("export db", "export media", "tunnel")),
+        ("ben", "tunnel production database --write", "this requires admin"),
+        ("anna", "tunnel production --grid other", "--grid is not allowed"),
+        ("anna", "export db production --file a", "--file is not allowed"),
+    ],
+)
+def test_refuses_exports_and_tunnels(registry: Registry, person: str, asked: str, words: str) -> None:
+    with pytest.raises(InputError, match=words):
+        authorize(SETTINGS, registry, person, asked)
