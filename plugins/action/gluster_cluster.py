@@ -16,6 +16,7 @@ OPTIONS = {
     "brick": {"type": "path", "required": True},
     "options": {"type": "dict", "default": {}},
     "force": {"type": "bool", "default": False},
+    "add_bricks": {"type": "bool", "default": False},
     "timeout_seconds": {"type": "int", "default": 60},
 }
 

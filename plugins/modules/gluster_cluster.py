@@ -43,6 +43,10 @@ options:
     description: Create the volume even if its bricks are on the root file system.
     type: bool
     default: false
+  add_bricks:
+    description: If the volume has only the first node's brick, add the others as replicas. Otherwise that is an error.
+    type: bool
+    default: false
   timeout_seconds:
     description: How long to wait for new peers, and for another cluster transaction to finish.
     type: int

@@ -138,7 +138,7 @@ class Cluster:
                 raise GlusterError(f"cannot read the state of the volume {self.volume}: {reason}")
             self.create(bricks)
         else:
-            self.compare_bricks(volume, bricks)
+            self.ensure_bricks(volume, bricks)
         self.ensure_options(volume)
         if volume is None or volume.findtext("status") != VOLUME_STARTED:
             self.gluster.change("volume", "start", self.volume)
@@ -148,9 +148,13 @@ class Cluster:
         force = ["force"] if self.arguments["force"] else []
         self.gluster.change("volume", "create", self.volume, *replica, *bricks, *force)
 
-    def compare_bricks(self, volume: ElementTree.Element, desired: list[str]) -> None:
+    def ensure_bricks(self, volume: ElementTree.Element, desired: list[str]) -> None:
         present = [brick.findtext("name") or "" for brick in volume.iterfind("bricks/brick")]
-        if sorted(present) != sorted(desired):
+        if self.arguments.get("add_bricks") and present == desired[:1] != desired:
+            self.wait_for_peers(self.nodes[1:])
+            force = ["force"] if self.arguments["force"] else []
+            self.gluster.change("volume", "add-brick", self.volume, "replica", str(len(desired)), *desired[1:], *force)
+        elif sorted(present) != sorted(desired):
             raise GlusterError(
                 f"the volume {self.volume} has the bricks {', '.join(present)}, "
                 f"but the inventory specifies {', '.join(desired)}; "

@@ -14,6 +14,9 @@
       test -e /etc/postfix/trivet-relay && systemctl --quiet is-active postfix.service && echo queue
       ls /etc/apt/preferences.d/trivet-*.pref >/dev/null 2>&1 && echo sources
       test -e {{ __base_cloud_init_hosts }} && echo cloud-init
+      test -e {{ lookup('trivet.commerce.contract', 'growing_file') }} && echo growing
+      python3 -I -S -c 'import json, sys; print("members", len(json.load(open(sys.argv[1]))["nodes"]))' \
+        {{ lookup('trivet.commerce.contract', 'node_file') }} 2>/dev/null
       for link in $(ip -4 -oneline address show to {{ trivet_address | quote }} | cut -d: -f1); do
         sed -n 's|^NETWORK_FILE=.*/|networkd |p' "/run/systemd/netif/links/$link" 2>/dev/null
       done

@@ -19,6 +19,8 @@ __base_shop_address: >-
 __base_in_container: "{{ 'container' in __base_look.stdout_lines }}"
 __base_clock_is_set_here: >-
   {{ base_time_sync == 'always' or (base_time_sync == 'auto' and not __base_in_container) }}
+# The number of nodes at the last converge; empty on a new machine.
+__base_members: "{{ __base_look.stdout | regex_findall('(?m)^members ([0-9]+)$') | join }}"
 # The actual SSH ports. Allowing only the port in the service spec could lock everyone out.
 __base_ssh_ports: "{{ __base_look.stdout | regex_findall('(?m)^ssh ([0-9]+)$') }}"
 __base_missing_packages: >-
@@ -231,6 +233,15 @@ __base_checks:
     message: "the node runs {{ __base_system }}, but base_debian_release is {{ base_debian_release }}"
   - passes: "{{ groups['trivet_nodes'] | length in [1, 3] }}"
     message: "the group trivet_nodes must have one or three nodes, not {{ groups['trivet_nodes'] | length }}"
+  - passes: "{{ groups['trivet_nodes'] | length == 1 or lookup('trivet.commerce.contract', 'trivet_gateway_mode') != 'direct' }}"
+    message: trivet_gateway_mode direct is for one node
+  # A node that is configured as the only one would form a second database cluster.
+  - passes: "{{ __base_members in ['', groups['trivet_nodes'] | length | string] or trivet_growing | default(false) }}"
+    message: >-
+      the node was set up as one of {{ __base_members }}, but trivet_nodes has {{ groups['trivet_nodes'] | length }}: use the current
+      inventory; only `trivet grow` adds nodes
+  - passes: "{{ 'growing' not in __base_look.stdout_lines or trivet_growing | default(false) }}"
+    message: "`trivet grow` is unfinished: run it with --resume or --abort"
   - passes: "{{ __base_addresses | unique | length == __base_addresses | length }}"
     message: "two nodes have the same trivet_address ({{ __base_addresses | join(', ') }})"
   - passes: "{{ __base_hosts | map('split', '.') | map('first') | unique | length == __base_hosts | length }}"
@@ -241,7 +252,7 @@ __base_checks:
     message: >-
       the node has {{ ansible_facts['memtotal_mb'] }} MiB of memory, but {{ 'base_web_memory_minimum_mib is ' ~ base_web_memory_minimum_mib
       if __base_web_only else 'base_memory_minimum_mib is ' ~ base_memory_minimum_mib }}
-  - passes: "{{ lookup('trivet.commerce.contract', 'trivet_gateway_mode') == 'arp' or __base_balancer_fits }}"
+  - passes: "{{ lookup('trivet.commerce.contract', 'trivet_gateway_mode') != 'balancer' or __base_balancer_fits }}"
     message: >-
       with trivet_gateway_mode balancer, trivet_balancer_addresses must be a list of IPv4 addresses, trivet_balancer_networks must be
       a list of IPv4 networks other than 0.0.0.0/0, and trivet_gateway_addresses must be unset

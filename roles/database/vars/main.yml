@@ -21,6 +21,7 @@ __database_new_cluster_files: "{{ query('trivet.commerce.contract', 'galera_new_
 __database_socket: /run/mysqld/mysqld.sock
 __database_binary_log: "{{ lookup('trivet.commerce.contract', 'backup_binary_log') }}"
 __database_folder: /etc/mysql/mariadb.conf.d
+__database_without_vote: "{{ __database_folder }}/92-trivet-without-vote.cnf"
 
 # Dynamic system variables, used for both the configuration file and SET GLOBAL.
 __database_live: >-

@@ -5,7 +5,7 @@ argument_specs:
     short_description: Manage the gateway addresses with VRRP
     description:
       - keepalived runs one unicast VRRP instance per address. An address prefers its home node, but never leaves a healthy holder by itself.
-      - Start HAProxy first. Does nothing if C(trivet_gateway_mode) is V(balancer).
+      - Start HAProxy first. Does nothing unless C(trivet_gateway_mode) is V(arp).
     options: &options
       gateway_packages:
         description: Packages to install.

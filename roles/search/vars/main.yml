@@ -22,10 +22,12 @@ __search_if_small: "{{ '' if search_heap_mib | int < 1024 else '#' }}"
 __search_if_one_cpu: "{{ '' if search_cpus | int == 1 else '#' }}"
 
 __search_nodes: "{{ groups['trivet_nodes'] }}"
-__search_single: "{{ __search_nodes | length == 1 }}"
+# Single-node discovery admits no other node without a restart, so a server that is meant to grow does not use it.
+__search_single: "{{ __search_nodes | length == 1 and lookup('trivet.commerce.contract', 'trivet_gateway_mode') != 'direct' }}"
 # A single node has nowhere to place a replica.
-__search_copies: "{{ 0 if __search_single else 1 }}"
+__search_copies: "{{ 0 if __search_nodes | length == 1 else 1 }}"
 __search_url: "http://{{ trivet_address }}:{{ search_http_port }}"
+__search_curl: "curl --noproxy '*' --silent --show-error --fail --max-time 60 --header 'Content-Type: application/json'"
 
 # Results of tasks/look.yml: the unit's state, "enabled", "formed", "begun", "map_count <number>".
 __search_active: >-

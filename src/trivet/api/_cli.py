@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from trivet.operations.integration import acting_person, grid_command, qualified_branch, serve_auto_resume
     from trivet.operations.load import describe_removed
     from trivet.operations.load_test import REQUEST_TIMEOUT_SECONDS
+    from trivet.operations.local_login import allow_local_login
     from trivet.operations.magento import CRYPT_KEY
     from trivet.operations.mail import relay_user, relay_variables
     from trivet.operations.new_inventory import is_path_in_use
@@ -80,6 +81,7 @@ __all__ = [
     "ScenarioStarted",
     "SuiteMessage",
     "acting_person",
+    "allow_local_login",
     "amount",
     "blocked_port",
     "cells",

@@ -10,6 +10,7 @@ import os
 import subprocess
 from collections.abc import Callable, Generator, Mapping, Sequence
 from contextlib import AbstractContextManager, closing
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -432,6 +433,38 @@ class Environment:
     def replace(self, node: str, *, listener: types.Listener = _ignore) -> types.RotationReport:
         """Replace a node's machine with a new one from the provider."""
         return self._roll_out(types.Change(types.ChangeKind.REPLACE, (node,)), listener)
+
+    def plan_grow(self, request: types.GrowRequest) -> types.GrowPlan:
+        """Return what ``grow`` would do."""
+        return operations.rollout.Growth(self.description).plan(request)
+
+    def grow(
+        self,
+        request: types.GrowRequest,
+        *,
+        listener: types.Listener = _ignore,
+        plan: types.GrowPlan | None = None,
+        stop: types.StopRequest | None = None,
+    ) -> types.GrowReport:
+        """Add two nodes to the only one, without downtime. Edits the inventory.
+
+        Args:
+            plan: A result of ``plan_grow`` for this request, so that the machines are not checked again.
+        """
+        growth = partial(operations.rollout.Growth, self.description, stop=stop)
+        return self._report(lambda inner: growth(inner).apply(plan or self.plan_grow(request)), listener)
+
+    def resume_grow(
+        self, *, listener: types.Listener = _ignore, stop: types.StopRequest | None = None
+    ) -> types.GrowReport:
+        """Finish an interrupted ``grow``."""
+        return self._report(lambda inner: operations.rollout.Growth(self.description, inner, stop).resume(), listener)
+
+    def abort_grow(
+        self, *, listener: types.Listener = _ignore, stop: types.StopRequest | None = None
+    ) -> types.GrowReport:
+        """Return to one node after an interrupted ``grow``. Possible until the search engines have begun to join."""
+        return self._report(lambda inner: operations.rollout.Growth(self.description, inner, stop).abort(), listener)
 
     def plan_scale_out(
         self,

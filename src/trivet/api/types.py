@@ -13,6 +13,7 @@ if TYPE_CHECKING:
     from trivet.changes.backup.backups import Listing as BackupListing
     from trivet.changes.backup.restore import RestorePlan, RestoreReport
     from trivet.changes.deploy import DeployPlan, DeployReport
+    from trivet.changes.grow import GrowPlan, GrowReport, GrowRequest
     from trivet.changes.load.previous import Previous as PreviousDatabase
     from trivet.changes.rollout.change import Change
     from trivet.changes.rollout.change import Kind as ChangeKind
@@ -105,6 +106,9 @@ __all__ = [
     "Event",
     "Examination",
     "Finding",
+    "GrowPlan",
+    "GrowReport",
+    "GrowRequest",
     "GuardChange",
     "GuardCount",
     "GuardDecision",

@@ -24,7 +24,7 @@ from trivet.model.labels import label
 from trivet.signals import termination_signals
 
 if TYPE_CHECKING:
-    from trivet.api.types import DeployPlan, ScalePlan
+    from trivet.api.types import DeployPlan, GrowPlan, ScalePlan
 
 NodeNames = Annotated[list[str] | None, typer.Option("--node", metavar="NAME", help="Only this node. Repeatable.")]
 
@@ -46,7 +46,7 @@ class ChangeCommand:
     def check_prompt(self) -> None:
         self.output.check_prompt(self.plan_only or self.yes, "--plan")
 
-    def confirm(self, plan: Plan | DeployPlan | ScalePlan, text: Parts) -> None:
+    def confirm(self, plan: Plan | DeployPlan | GrowPlan | ScalePlan, text: Parts) -> None:
         """Show the plan and prompt, or exit for ``--plan``. A refused plan fails before the probe places any order."""
         if self.plan_only or not self.yes:
             self.output.data(plan.to_dict(), text)
@@ -109,7 +109,7 @@ def restart(
 ) -> None:
     """Restart services one node at a time, without downtime.
 
-    By default, only nodes with a pending restart are restarted.
+    By default, only nodes with a pending restart are restarted. A shop with one node is down meanwhile.
 
     Example: trivet node restart production --node production-2 --reboot
     """
@@ -134,7 +134,8 @@ def patch(
 ) -> None:
     """Update the packages one node at a time, without downtime.
 
-    A node's services are stopped during its update. It reboots if the update requires it.
+    A node's services are stopped during its update. It reboots if the update requires it. A shop with one node is
+    down meanwhile.
 
     Example: trivet node patch production --plan
     """
@@ -235,7 +236,8 @@ def stop_on_signals(output: Output, *, after_step: bool = False) -> Iterator[Sto
 
 
 def _format_plan(plan: Plan) -> Parts:
-    yield f"{plan.environment}: {plan.change.purpose}, one node at a time{_format_estimate(plan.seconds)}:"
+    manner = "with an outage" if plan.has_outage else "one node at a time"
+    yield f"{plan.environment}: {plan.change.purpose}, {manner}{_format_estimate(plan.seconds)}:"
     for number, node in enumerate(plan.nodes, 1):
         yield f"  {number}. {node.name} ({node.reason}){_format_estimate(plan.node_seconds)}"
         for action in node.actions:

@@ -76,6 +76,7 @@ COMMANDS = {
     "backup": Command(DATA, "backup.app"),
     "environment": Command(BRANCHES, "environment.app", {"create": "environment.branch"}),
     "grid": Command(BRANCHES, "grid.app"),
+    "grow": Command(CLUSTER, "grow.grow"),
     "upscale": Command(CLUSTER, "change.upscale"),
     "node": _group(
         CLUSTER,

@@ -15,7 +15,7 @@ import typer
 from rich.text import Text
 
 from trivet.api import create_inventory, inventory_settings
-from trivet.api._cli import NETWORK, VOLUME_GB, blocked_port, relay_user, relay_variables
+from trivet.api._cli import NETWORK, VOLUME_GB, allow_local_login, blocked_port, relay_user, relay_variables
 from trivet.api.types import BackupStore, EnvironmentKind, InventoryRequest, ProvisionRequest, Shop
 from trivet.cli.arguments import Json, Yes
 from trivet.cli.output import Output
@@ -39,12 +39,12 @@ def init(
         list[str] | None,
         typer.Option(
             metavar="HOST[=PRIVATE]",
-            help="SSH host, and private IPv4 address if different. One per node.",
+            help="SSH host, and private IPv4 address if different. Once, or three times.",
         ),
     ] = None,
     gateway: Annotated[
         list[str] | None,
-        typer.Option(metavar="ADDRESS", help="Unused address in the nodes' network. One per node."),
+        typer.Option(metavar="ADDRESS", help="Unused address in the nodes' network. One for each of three nodes."),
     ] = None,
     domain: Annotated[list[str] | None, typer.Option(metavar="NAME", help="Shop domain, the main one first.")] = None,
     size: Annotated[str, typer.Option(help="Total CPUs: 6, 12, 24, 48 or 96.")] = "6",
@@ -115,6 +115,10 @@ def init(
 
     Prompts for missing values. With --provider, also shows the monthly price, creates the machines and a load balancer,
     and converges them; run it again to resume. The API token is read from $HCLOUD_TOKEN, a prompt or stdin.
+
+    One server needs no gateway address, and can grow to three later. If it is this machine, root gets an SSH login to it.
+
+    Example: trivet init shop --project ~/project --node 10.0.0.11 --domain shop.example.com
 
     Example: trivet init shop --project ~/project --user admin --jump bastion.example.com
     --node 10.0.0.11 --node 10.0.0.12 --node 10.0.0.13
@@ -187,11 +191,14 @@ def init(
     _reject_options(provider_options, "requires --provider")
     request = complete_request()
     environment = create_inventory(folder, request, mail_password=_read_mail_password(interactive, request))
+    has_local_login = request.is_direct and allow_local_login(environment)
     files = sorted(str(path.relative_to(folder)) for path in folder.rglob("*") if path.is_file())
     if json:
         output.data({"environment": environment.label, "folder": str(folder.absolute()), "files": files})
         return
     output.print(f"wrote {folder}: {', '.join(files)}")
+    if has_local_login:
+        output.print("the node is this machine: ~/.ssh now lets root log in to it, from its own address only")
     if project is not None:
         output.print(Text(f"chosen for {project}: {', '.join(f'{name}: {item}' for name, item in platform.items())}"))
     if kind is EnvironmentKind.PRODUCTION and not request.backup.variables:
@@ -208,13 +215,22 @@ def _reject_options(options: Mapping[str, object], reason: str) -> None:
 
 def _prompt_machines(request: InventoryRequest, interactive: bool) -> InventoryRequest:
     """Prompt for the nodes and gateway addresses that the options omit."""
-    count = request.kind.node_count
-    question = "SSH host of machine {} (HOST or HOST=PRIVATE)"
-    request = replace(request, nodes=request.nodes or _prompt_values(interactive, "--node", count, question))
-    if request.gateways or request.balancers or request.balancer_networks:
+    request = replace(request, nodes=request.nodes or _prompt_nodes(interactive, request.kind.node_count))
+    if request.gateways or request.balancers or request.balancer_networks or len(request.nodes) != 3:
         return request
     question = "Gateway address {} (unused, in the machines' network)"
-    return replace(request, gateways=_prompt_values(interactive, "--gateway", count, question))
+    return replace(request, gateways=_prompt_values(interactive, "--gateway", 3, question))
+
+
+def _prompt_nodes(interactive: bool, most: int) -> list[str]:
+    if not interactive:
+        times = f"once or {most} times" if most > 1 else "once"
+        raise InputError(f"--node is required {times} in non-interactive mode", "trivet init --help")
+    question = "SSH host of machine {} (HOST or HOST=PRIVATE{})"
+    nodes = [typer.prompt(question.format(1, ""))]
+    if most > 1 and (second := typer.prompt(question.format(2, "; empty: one server"), "", show_default=False).strip()):
+        nodes += [second, typer.prompt(question.format(3, ""))]
+    return nodes
 
 
 def _prompt_shop_settings(

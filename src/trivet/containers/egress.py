@@ -6,8 +6,9 @@ from __future__ import annotations
 from trivet.containers import forwarding
 from trivet.containers.shell import run, succeeds
 from trivet.containers.state import SUBNET_PREFIX
+from trivet.node.specs.host import BUILD_BRIDGE
 
-BRIDGE = "trivet-build"
+BRIDGE = BUILD_BRIDGE.default
 # Grid subnets are numbered from 1.
 SUBNET = f"{SUBNET_PREFIX}.0"
 PACKAGES = ("nftables",)

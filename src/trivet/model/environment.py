@@ -21,7 +21,7 @@ from trivet.model.projects import VARIABLE as PROJECTS
 from trivet.model.projects import projects_of
 from trivet.model.size import size_named
 from trivet.node.specs import backup
-from trivet.node.specs.gateway import ARP, BALANCER, MODE, PLANNED_MODES
+from trivet.node.specs.gateway import ARP, BALANCER, DIRECT, MODE, PLANNED_MODES
 from trivet.node.specs.registry import immutable_settings, settings_of, terms_of, terms_on
 from trivet.node.specs.service_spec import SettingValues
 from trivet.user_input import host, is_host, is_ipv4
@@ -94,7 +94,7 @@ class Environment:
     Attributes:
         inventory: The inventory directory or file.
         nodes: The service nodes, which run all services and are members of every cluster.
-        gateways: The floating IP addresses for customers, one per service node; empty behind a load balancer.
+        gateways: The floating IP addresses for customers, one per service node; empty unless the mode is arp.
         domains: The shop's host names, the main one first.
         web_nodes: The nodes that run only nginx and PHP-FPM, ordered by id.
         terms: The services' settings, such as ports, paths and names.
@@ -121,7 +121,7 @@ class Environment:
     @property
     def public_addresses(self) -> tuple[str, ...]:
         """The addresses that customers connect to."""
-        return self.balancer.addresses if self.balancer else self.gateways
+        return self.balancer.addresses if self.balancer else self.gateways or (self.nodes[0].ssh_host,)
 
     @property
     def machines(self) -> tuple[Node, ...]:
@@ -154,6 +154,11 @@ class Environment:
     def lacks_backups(self) -> bool:
         """Whether this is a production environment without backups. Labs are exempt."""
         return self.branch == "production" and not self.terms[backup.ENABLED] and not self.variables.get("trivet_lab")
+
+    @property
+    def lacks_redundancy(self) -> bool:
+        """Whether this is a production environment with one node."""
+        return self.branch == "production" and len(self.nodes) == 1
 
     @property
     def domain(self) -> str:
@@ -208,7 +213,7 @@ class Environment:
         variables = host_variables[nodes[0].name]
         projects_of(variables.get(PROJECTS), where)
         balancer = _balancer(variables, machines, where)
-        gateways = () if balancer else _gateways(variables, nodes, machines, where)
+        gateways = _gateways(variables, nodes, machines, where)
         size = str(_required_variable(variables, "trivet_size", where))
         size_named(size)
         terms = _service_settings(machines, where)
@@ -425,18 +430,20 @@ def _gateway_mode(variables: Mapping[str, Any], where: str) -> str:
 
 def _balancer(variables: Mapping[str, Any], machines: tuple[Node, ...], where: str) -> Balancer | None:
     """Return the load balancer, if any. Reject address variables that the configured gateway mode does not use."""
-    if _gateway_mode(variables, where) == ARP:
+    mode = _gateway_mode(variables, where)
+    if mode != ARP and variables.get("trivet_gateway_addresses", []) != []:
+        target = BALANCER_ADDRESSES if mode == BALANCER else "the node's own address"
+        raise InputError(
+            f"{where}: trivet_gateway_addresses is set, but {MODE.name} is {mode}, which does not use them",
+            f"remove trivet_gateway_addresses; customers connect to {target}",
+        )
+    if mode != BALANCER:
         if variables.get(BALANCER_ADDRESSES, []) != []:
             raise InputError(
-                f"{where}: {BALANCER_ADDRESSES} is set, but {MODE.name} is {ARP}, which uses no balancer",
+                f"{where}: {BALANCER_ADDRESSES} is set, but {MODE.name} is {mode}, which uses no balancer",
                 f"set {MODE.name}: {BALANCER}, or remove {BALANCER_ADDRESSES}",
             )
         return None
-    if variables.get("trivet_gateway_addresses", []) != []:
-        raise InputError(
-            f"{where}: trivet_gateway_addresses is set, but {MODE.name} is {BALANCER}, which does not use them",
-            f"remove trivet_gateway_addresses; customers connect to {BALANCER_ADDRESSES}",
-        )
     balancer = Balancer.from_variables(variables, where)
     for node in machines:
         if node.address in balancer.addresses:
@@ -447,6 +454,14 @@ def _balancer(variables: Mapping[str, Any], machines: tuple[Node, ...], where: s
 def _gateways(
     variables: Mapping[str, Any], nodes: tuple[Node, ...], machines: tuple[Node, ...], where: str
 ) -> tuple[str, ...]:
+    mode = _gateway_mode(variables, where)
+    if mode == DIRECT and len(nodes) > 1:
+        raise InputError(
+            f"{where}: {MODE.name} is {DIRECT}, which is for one node, but {SERVICE_GROUP} has {len(nodes)}",
+            "remove the other nodes from the inventory; `trivet grow` adds them",
+        )
+    if mode != ARP:
+        return ()
     raw = _required_variable(variables, "trivet_gateway_addresses", where)
     if not isinstance(raw, list) or len(raw) != len(nodes):
         hint = f"; write a list{_list_hint(raw)}" if isinstance(raw, str) else ""

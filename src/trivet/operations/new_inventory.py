@@ -19,16 +19,18 @@ from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.secrets import write_vault
 from trivet.machines.ansible.yaml_writer import Literal
 from trivet.model import Environment
+from trivet.model.addresses import check_ingress, parse_machine
 from trivet.node.specs.guard import NOINDEX
 from trivet.operations.backup_store import SECRETS_FILE, BackupStore
 from trivet.operations.guard.inputs import check_password
 from trivet.operations.mail import PASSWORD_FILE, relay_user, store_password
 from trivet.paths import shop_directory
-from trivet.user_input import is_host, is_ipv4, parse_host
+from trivet.user_input import is_host, parse_host
 
 NAME_PATTERN = re.compile(r"[a-z0-9](?:[a-z0-9-]{0,40}[a-z0-9])?")
 """A valid prefix for machine names. DNS and Debian do not allow underscores."""
 SITE_PASSWORD, SITE_PASSWORD_FILE = "haproxy_site_password", "group_vars/all/site_password.yml"
+BRICK_ON_ROOT = "files_brick_on_root_filesystem"
 
 
 class EnvironmentKind(StrEnum):
@@ -40,7 +42,7 @@ class EnvironmentKind(StrEnum):
 
     @property
     def node_count(self) -> int:
-        """The number of service nodes."""
+        """The number of service nodes. Staging and production may also start with one."""
         return 1 if self is EnvironmentKind.INTEGRATION else 3
 
 
@@ -89,7 +91,7 @@ class InventoryRequest:
     Attributes:
         name: The environment's name. Its nodes are called NAME-1, NAME-2 and NAME-3.
         nodes: Each node's SSH host, followed by ``=`` and its private IPv4 address if that differs.
-        gateways: Unused addresses in the nodes' network, one per node.
+        gateways: Unused addresses in the nodes' network, one per node. A single node needs none.
         user: The SSH user: root, or one with sudo.
         jump: The bastion host, as for ``ssh -J``.
         variables: Additional variables, such as ``search_repository_local_directory``.
@@ -122,6 +124,11 @@ class InventoryRequest:
             if self.kind is EnvironmentKind.PRODUCTION:
                 raise InputError("a new production environment cannot have a site password")
             check_password(self.site_password)
+
+    @property
+    def is_direct(self) -> bool:
+        """Whether customers connect to the address of the only node."""
+        return len(self.nodes) == 1 and not (self.gateways or self.balancers or self.balancer_networks)
 
 
 def new_inventory(directory: Path, request: InventoryRequest) -> Environment:
@@ -202,44 +209,18 @@ def _validate(request: InventoryRequest) -> None:
     for domain in request.domains:
         if not is_host(domain):
             raise InputError(f"--domain {domain!r} is not a valid host name, such as shop.example.com")
-    if request.gateways and (request.balancers or request.balancer_networks):
-        raise InputError("--gateway and --balancer are mutually exclusive")
-    if bool(request.balancers) != bool(request.balancer_networks):
-        raise InputError("--balancer and --balancer-network must be used together", "trivet init --help")
-    count = request.kind.node_count
-    required = {"nodes": request.nodes} | ({} if request.balancers else {"gateway addresses": request.gateways})
-    for noun, values in required.items():
-        if len(values) != count:
-            raise InputError(f"{request.kind.value} requires {count} {noun}, but {len(values)} were given")
+    check_ingress(request.gateways, request.balancers, request.balancer_networks, "init")
+    count, kind = len(request.nodes), request.kind
+    if count not in (1, kind.node_count):
+        allowed = "1 node" if kind.node_count == 1 else f"1 or {kind.node_count} nodes"
+        raise InputError(f"{kind.value} requires {allowed}, but {count} were given")
+    if len(request.gateways) != count and not (request.balancers or request.is_direct):
+        expected = "1 gateway address or none" if count == 1 else f"{count} gateway addresses"
+        raise InputError(f"{kind.value} requires {expected}, but {len(request.gateways)} were given")
     for node in request.nodes:
-        machine, _, private = node.partition("=")
-        for address in (machine, private):
-            _require_plain_address("--node", address)
-        if not is_ipv4(private or machine):
-            raise InputError(
-                f"the private IPv4 address of {machine} is unknown: use {machine}=ADDRESS",
-                f"ssh {request.user}@{machine} ip -4 -brief address",
-            )
+        parse_machine(node, request.user)
     if request.backup.machine.partition("=")[2] in (node.rpartition("=")[2] for node in request.nodes):
         raise InputError("the backup machine is one of the nodes: losing it would also lose the backups")
-    for gateway in request.gateways:
-        _require_plain_address("--gateway", gateway)
-    for balancer in request.balancers:
-        _require_plain_address("--balancer", balancer)
-
-
-def _require_plain_address(option: str, value: str) -> None:
-    """Reject an address that includes a user, network mask or port, and suggest the correct form."""
-    login, _, address = value.rpartition("@")
-    if login:
-        raise InputError(f"{option} {value!r} includes a user: use {option} {address} --user {login}")
-    match = re.fullmatch(r"(?P<address>\d+\.\d+\.\d+\.\d+)(?P<sign>[/:])(?P<more>\d+)", value)
-    if match is None:
-        return
-    if match["sign"] == "/":
-        raise InputError(f"{option} {value!r} includes a network mask: use {option} {match['address']}")
-    port = f" --port {match['more']}" if option == "--node" else ""
-    raise InputError(f"{option} {value!r} includes a port: use {option} {match['address']}{port}")
 
 
 def _hosts_file(request: InventoryRequest) -> str:
@@ -269,7 +250,9 @@ def _environment_file(request: InventoryRequest) -> str:
     if request.jump:
         login["ansible_ssh_common_args"] = f"-J {request.jump}"
     rented = request.rented
-    if request.balancers:
+    if request.is_direct:
+        ingress = DIRECT
+    elif request.balancers:
         ingress = BALANCER.format(
             addresses=_yaml_flow(list(request.balancers)), networks=_yaml_flow(list(request.balancer_networks))
         )
@@ -284,6 +267,7 @@ def _environment_file(request: InventoryRequest) -> str:
         provider=_yaml_lines({"trivet_provider": rented.provider, **rented.settings} if rented else OWN_MACHINES),
         login=_yaml_lines({**login, **(rented.login if rented else {})}),
         noindex="# " if request.kind is EnvironmentKind.PRODUCTION or NOINDEX.name in request.variables else "",
+        root="" if request.is_direct and not rented and BRICK_ON_ROOT not in request.variables else "# ",
         cache="" if request.shop is Shop.MAGENTO and "cache_enabled" not in request.variables else "# ",
         further=_yaml_lines({**request.backup.variables, **request.variables}) or "{}",
     ).replace("\n{}\n", "\n")
@@ -338,6 +322,9 @@ all:
 GATEWAYS = """\
 # Unused addresses in the nodes' network. They move between the nodes, so do not assign them to a machine.
 trivet_gateway_addresses: {addresses}"""
+DIRECT = """\
+# direct: customers connect to the only node's own address. `trivet grow` adds two nodes, and sets arp or balancer.
+trivet_gateway_mode: direct"""
 BALANCER = """\
 # The load balancer's public addresses, and the networks that it connects from: docs/how-to/balancer.md.
 trivet_gateway_mode: balancer
@@ -372,7 +359,7 @@ trivet_size: {size}
 # base_mail_relay_host: mail.example.com
 # Backups need a repository outside the nodes: docs/how-to/backups.md.
 # The shared files need a separate file system at /srv/glusterfs, unless you allow this:
-# files_brick_on_root_filesystem: true
+{root}files_brick_on_root_filesystem: true
 # A page cache that Magento purges: docs/how-to/cache.md.
 {cache}cache_enabled: true
 # Performance metrics and profiles: docs/how-to/metrics.md.

@@ -27,6 +27,7 @@ _VERB_PHRASES: Mapping[str, tuple[str, str]] = {
     "upgrade": ("was upgraded to the next Debian release", "were upgraded to the next Debian release"),
     "replace": ("was replaced by a new machine", "were replaced by new machines"),
     "rollback": ("was rolled back", "were rolled back"),
+    "grow": ("was added", "were added"),
     "scale-out": ("was added", "were added"),
     "scale-in": ("was removed", "were removed"),
 }

@@ -64,6 +64,10 @@ class Kind(StrEnum):
     REPLACE = "replace"
 
 
+GROW = "grow"
+"""The kind of change that adds two nodes to a single one. It is not a rollout."""
+
+
 def is_rolling(change: Mapping[str, Any]) -> bool:
     return change.get("kind") in list(Kind)
 

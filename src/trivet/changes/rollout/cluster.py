@@ -13,6 +13,7 @@ from trivet.changes.rollout.change import Change, Step
 from trivet.changes.rollout.cluster_state import ClusterState, build_cluster_state
 from trivet.changes.rollout.priorities import core_priorities
 from trivet.changes.rollout.service_hooks import LogFunction
+from trivet.changes.rollout.single_node import SingleNodeSteps
 from trivet.changes.rollout.status_cache import STAGGER_SECONDS, StatusCache
 from trivet.changes.rollout.steps import NodeSteps
 from trivet.changes.rollout.tables import table_warnings
@@ -55,7 +56,7 @@ class Steps(Protocol):
 
 
 class Cluster(Protocol):
-    """The three nodes that a rollout changes."""
+    """The nodes that a rollout changes."""
 
     @property
     def environment(self) -> Environment: ...
@@ -131,7 +132,8 @@ class LiveCluster:
 
     def check(self, nodes: tuple[str, ...], size: str = "") -> None:
         check_secrets(self.environment)
-        for name in nodes:
+        # A single node reboots itself.
+        for name in nodes if len(self.environment.nodes) > 1 else ():
             provider_for(self.environment).check(self.environment.node(name), size)
 
     def check_new(self, nodes: tuple[str, ...]) -> None:
@@ -147,7 +149,7 @@ class LiveCluster:
         run_playbook(self.environment, "rotation/check_upgrade.yml", variables=variables, limit=nodes)
 
     def steps(self, node: str, change: Change, owner: str, log: LogFunction) -> NodeSteps:
-        return NodeSteps(
+        return (NodeSteps if len(self.environment.nodes) > 1 else SingleNodeSteps)(
             self.environment,
             self._nodes,
             self._status_cache,

@@ -215,7 +215,7 @@ def _roles(environment: Environment, observation: Observation) -> dict[str, Role
             writer=present_writer == node.name,
             redis_primaries=tuple(instance for instance, name in primaries.items() if name == node.name),
             gateways=tuple(address for address, names in holders.items() if node.name in names),
-            home="" if environment.balancer else environment.gateways[node.node_id - 1],
+            home=environment.gateways[node.node_id - 1] if environment.gateways else "",
             balanced=environment.balancer is not None,
         )
         for node in environment.nodes

@@ -15,7 +15,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from trivet.changes.rollout.change import BRING_BACK_STEPS, Change, Kind, Step, is_rolling
+from trivet.changes.rollout.change import BRING_BACK_STEPS, GROW, Change, Kind, Step, is_rolling
 from trivet.changes.rollout.cluster import Cluster, Steps
 from trivet.changes.rollout.cluster_state import ClusterState
 from trivet.changes.rollout.plan import (
@@ -27,6 +27,7 @@ from trivet.changes.rollout.plan import (
 )
 from trivet.changes.rollout.progress import Progress
 from trivet.changes.rollout.service_hooks import Upgrade, clients_text
+from trivet.changes.rollout.single_node import with_outage
 from trivet.changes.rollout.steps import enabled_hooks
 from trivet.changes.run.events import Listener, Noted, Replanned, progress_logger
 from trivet.changes.run.journal import Journal, StepTime, list_changes
@@ -34,6 +35,7 @@ from trivet.changes.run.lease import HeldLease
 from trivet.changes.run.steps import StepContext
 from trivet.changes.run.stop import StopRequest
 from trivet.errors import ChangeHalted, ChangeStopped, InputError, LeaseHeld, TrivetError
+from trivet.machines.remote.local import is_this_machine
 from trivet.model import Environment, labels
 from trivet.model.size import SIZES, SMALLEST_NODE_MIB, matches_size, session_memory_mib, size_named
 from trivet.node.agent.journal import OPEN_STATES
@@ -85,7 +87,7 @@ class Planner:
         if balancer := self._environment.balancer:
             wait_seconds = 2 * balancer.checks.notice_seconds * len(change.nodes)
             warnings.append(f"waiting for the balancer's health checks adds at least {wait_seconds} s")
-        return Plan(
+        plan = Plan(
             self._environment.name,
             change,
             view.order(change.nodes),
@@ -94,6 +96,7 @@ class Planner:
             tuple(warnings),
             balancer_step_descriptions(balancer),
         )
+        return with_outage(plan) if len(self._environment.nodes) == 1 else plan
 
     def _actual_size(self, view: ClusterState) -> str | None:
         """Return the actual size of the machines if they all have one that differs from the inventory.
@@ -116,6 +119,9 @@ class Planner:
                 describe_unfinished(unfinished[0]),
                 f"trivet rollout status {label}; then resume or abort, or roll a resize back",
             )
+        for item in history:
+            if item["state"] in OPEN_STATES and item["change"].get("kind") == GROW and change.kind is not Kind.REPLACE:
+                yield Refusal(describe_unfinished(item), item["change"]["command"])
         if view.strangers:
             yield Refusal(
                 f"the inventory changes a cluster-wide setting: {'; '.join(view.strangers[:MAX_REASONS_SHOWN])}; a "
@@ -164,14 +170,16 @@ def check_input(cluster: Cluster, change: Change) -> None:
             "provider aws cannot replace a node: the new machine would get a different address",
             "replace the instance manually, keeping its private address, then run `trivet converge`",
         )
-    if len(environment.nodes) < 3:
+    if len(environment.nodes) == 1 and change.kind not in (Kind.RESTART, Kind.PATCH):
         raise InputError(
             f"{environment.name} has one node; a rollout needs three, so that two keep serving",
-            f"with downtime: trivet ssh {environment.label} {environment.nodes[0].name} --machine -- reboot"
-            if change.kind is Kind.RESTART
-            else "stop the machine, resize it, start it, then `trivet converge`: "
-            "a single node cannot be resized without downtime",
+            "stop the machine, resize it, start it, then `trivet converge`: "
+            "a single node cannot be resized without downtime"
+            if change.kind is Kind.RESIZE
+            else "trivet grow --help",
         )
+    if change.reboot and len(environment.nodes) == 1 and is_this_machine(environment.nodes[0]):
+        raise InputError(f"{environment.nodes[0].name} is this machine: its reboot would end this command", "reboot")
     _check_names(environment, change.nodes)
     if change.release and change.release not in RELEASES:
         raise InputError(f"the Debian release must be {' or '.join(RELEASES)}, not {change.release!r}")

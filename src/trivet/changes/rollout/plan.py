@@ -83,6 +83,7 @@ class Plan:
         refusals: failed preconditions. A plan can be applied only if there are none.
         warnings: notices that do not block the rollout.
         words: step descriptions that override the defaults in this environment.
+        has_outage: whether the shop is down during the change, because it has one node.
     """
 
     environment: str
@@ -92,6 +93,7 @@ class Plan:
     refusals: tuple[Refusal, ...] = ()
     warnings: tuple[str, ...] = ()
     words: Mapping[Step, str] = field(default_factory=dict)
+    has_outage: bool = False
 
     def what_happens(self, step: Step) -> str:
         """Return the description of a step."""
@@ -149,6 +151,7 @@ class Plan:
             "expected_seconds": self.seconds,
             "refusals": [{"reason": item.reason, "next": item.next_command} for item in self.refusals],
             "warnings": list(self.warnings),
+            "outage": self.has_outage,
         }
 
 

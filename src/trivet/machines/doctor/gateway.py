@@ -19,7 +19,7 @@ from trivet.machines.doctor import address_test
 from trivet.machines.doctor.rules import Problem, Site, balancer_advice
 from trivet.machines.remote import Nodes
 from trivet.model import Node
-from trivet.node.specs.gateway import ARP, BALANCER, HTTP_PORT
+from trivet.node.specs.gateway import ARP, BALANCER, DIRECT, HTTP_PORT, MODE
 
 PORT = HTTP_PORT.default
 SCRIPT_TIMEOUT_SECONDS = 30.0
@@ -52,6 +52,8 @@ def recommend_gateway_mode(nodes: Nodes, site: Site) -> GatewayRecommendation:
         return _check_converged(site)
     if environment.balancer:
         return GatewayRecommendation(BALANCER, "behind a balancer no address has to move")
+    if not environment.gateways:
+        return GatewayRecommendation(DIRECT, "customers connect to the node's own address")
     # Avoid the address's home node: the provider may have routed the address to that node permanently.
     holder, address = environment.nodes[1 % len(environment.nodes)], environment.gateways[0]
     interface = site.machines[holder.name].interface_of(holder.address)
@@ -59,7 +61,7 @@ def recommend_gateway_mode(nodes: Nodes, site: Site) -> GatewayRecommendation:
         return GatewayRecommendation(None, f"{address} is not in the network of {holder.name}")
     if any(address in machine.answering or machine.interface_of(address) for machine in site.machines.values()):
         return GatewayRecommendation(None, f"{address} is in use")
-    peer = environment.nodes[-1] if len(environment.nodes) > 1 else None
+    peer = next((node for node in reversed(environment.nodes) if node is not holder), None)
     token = secrets.token_hex(8)
     arguments = {"address": address, "own": holder.address, "port": PORT, "word": token}
     with ThreadPoolExecutor(2) as pool:
@@ -114,10 +116,12 @@ def _check_converged(site: Site) -> GatewayRecommendation:
     unreachable = [address for address in environment.public_addresses if not _is_reachable(address)]
     if not unreachable:
         message = f"reachable from this machine: {', '.join(environment.public_addresses)}"
-        return GatewayRecommendation(BALANCER if environment.balancer else ARP, message)
+        return GatewayRecommendation(environment.terms[MODE], message)
     reason = f"port {PORT} of {', '.join(unreachable)} is unreachable from this machine"
     if environment.balancer:
         command = "check the load balancer's services: docs/how-to/balancer.md"
+    elif not environment.gateways:
+        command = f"trivet status {environment.label}; if it reports no problem, check the provider's firewall"
     elif any(_is_reachable(node.address) for node in environment.nodes):
         command = f"trivet status {environment.label}; if it reports no problem, ARP cannot move addresses here"
     else:

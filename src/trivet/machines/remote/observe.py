@@ -51,6 +51,7 @@ def desired_state(environment: Environment) -> DesiredState:
         terms=environment.terms,
         label=environment.label,
         lacks_backups=environment.lacks_backups,
+        lacks_redundancy=environment.lacks_redundancy,
         served_by_release=environment.application is not None and environment.application.role is None,
         checked_within_seconds=2 * environment.balancer.checks.notice_seconds if environment.balancer else None,
     )

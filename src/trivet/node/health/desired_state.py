@@ -61,6 +61,7 @@ class DesiredState:
     checked_within_seconds: int | None = None
     """The longest allowed time between a balancer's health checks of a node. None without a balancer."""
     lacks_backups: bool = False
+    lacks_redundancy: bool = False
 
     @property
     def argument(self) -> str:

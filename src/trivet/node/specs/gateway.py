@@ -7,16 +7,17 @@ from pathlib import Path
 
 from trivet.node.specs.service_spec import Days, Listen, Machines, Name, Peer, Place, Port, ServiceSpec, Unit
 
-ARP, BALANCER = "arp", "balancer"
+ARP, BALANCER, DIRECT = "arp", "balancer", "direct"
 PLANNED_MODES = ("provider", "fixed")
 """Reserved mode names: for an address that a provider's API moves, and for one fixed address per node."""
 MODE = Name(
     name="trivet_gateway_mode",
     default=ARP,
-    what="how traffic fails over: with gateway addresses that move by ARP, or with an external load balancer",
+    what="how traffic arrives: at gateway addresses that move by ARP, through an external load balancer, or at the "
+    "address of the only node",
     setting=True,
-    pattern=f"{ARP}|{BALANCER}",
-    takes=f"{ARP} or {BALANCER}",
+    pattern=f"{ARP}|{BALANCER}|{DIRECT}",
+    takes=f"{ARP}, {BALANCER} or {DIRECT}",
 )
 
 HTTP_PORT = Port(

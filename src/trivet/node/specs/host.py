@@ -82,6 +82,14 @@ SIZING_FILE = Place(
     default=Path("/etc/trivet/sizing.json"),
     what="the size that the services are configured for, and the sized variables that the inventory sets",
 )
+GROWING_FILE = Place(
+    name="growing_file",
+    default=Path("/etc/trivet/growing"),
+    what="empty; exists while `trivet grow` is unfinished, and makes a converge refuse to run",
+)
+BUILD_BRIDGE = Name(
+    name="build_bridge", default="trivet-build", what="the network of build containers, if `trivet` runs on the node"
+)
 AGENT_PROGRAM = Place(name="agent_program", default=Path("/usr/local/bin/trivet-agent"), what="the agent")
 AGENT_ARCHIVE = Place(
     name="agent_archive",
@@ -133,11 +141,12 @@ SPEC = ServiceSpec(
     service="host",
     units=(Unit(name="trivet-agent", machines=Machines.ALL),),
     ports=(SSH_PORT, AGENT_PORT, AGENT_CHANNEL_PORT, MAIL_PORT),
-    names=(DEBIAN_RELEASE, DEBIAN_VERSION),
+    names=(DEBIAN_RELEASE, DEBIAN_VERSION, BUILD_BRIDGE),
     places=(
         NODE_FILE,
         HEAL_FILE,
         SIZING_FILE,
+        GROWING_FILE,
         PENDING_RELOAD_DIRECTORY,
         PENDING_RESTART_DIRECTORY,
         AGENT_PROGRAM,

@@ -42,7 +42,7 @@ PROXY_DIRECTIVES = (
     "client_max_body_size 0;",
     "proxy_read_timeout 1d;",
     "proxy_send_timeout 1d;",
-    "access_log /var/log/nginx/access.log trivet buffer=32k flush=5s if=$trivet_not_asked;",
+    "access_log /var/log/nginx/access.log trivet buffer=32k flush=1s if=$trivet_not_asked;",
 )
 _SIMPLE = re.compile(r"(?!.*[*+?]\+)\^?(?:[^\\^$|(){}]|\((?:\?:)?[^\\^$(){}?]*\))*\$?")
 """Cookie name patterns that are simple enough to match against the whole ``Cookie`` header."""

@@ -24,6 +24,9 @@ OWN_UNITS = ("trivet-agent", "trivet-heal")
 def findings(cluster: Cluster) -> Iterator[Finding]:
     if cluster.expectation.lacks_backups:
         yield Finding(SERVICE, None, State.HEALTHY, NO_BACKUPS, NO_BACKUPS_HINT)
+    if cluster.expectation.lacks_redundancy:
+        reason = "no redundancy: the shop is down whenever its only node is"
+        yield Finding(SERVICE, None, State.HEALTHY, reason, "trivet grow --help")
     for node, unreachable in cluster.unreachable().items():
         command = cluster.on(node, "systemctl is-system-running") + "  # if it is lost: docs/how-to/outages.md"
         if not unreachable.is_set_up:
@@ -104,7 +107,7 @@ def _pending_finding(cluster: Cluster, node: str, item: Pending) -> Finding:
     if item.kind != RESTART:
         pending_action, command = "a reload", f"trivet converge {cluster.expectation.argument}"
     elif len(cluster.expectation.nodes) == 1:
-        pending_action, command = "a reboot (with downtime)", cluster.on(node, "reboot")
+        pending_action, command = "a restart (with downtime)", f"trivet node restart {cluster.expectation.argument}"
     else:
         pending_action, command = "a restart by the next rollout", f"trivet node restart {cluster.expectation.argument}"
     reason = f"{item.service} is waiting for {pending_action}{since}" + (f": {item.reason}" if item.reason else "")

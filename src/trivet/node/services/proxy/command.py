@@ -15,7 +15,7 @@ import contextlib
 import json
 import socket
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
 from trivet.node.common.arguments import Subparsers, add_command, add_group, add_seconds
@@ -37,6 +37,7 @@ from trivet.node.services.proxy.haproxy import (
     entry_commands,
     list_old_workers,
 )
+from trivet.node.services.redis.roles import SWITCHOVER_ORDER
 from trivet.node.specs import gateway
 from trivet.node.specs.registry import BACKENDS
 
@@ -45,6 +46,9 @@ STATE_FILE = gateway.HAPROXY_STATE_FILE.default
 """Read by HAProxy when it reloads (``server-state-file``)."""
 UNCHANGED_FIELDS = {"srv_check_port": "0", "srv_check_addr": "-", "srv_agent_addr": "-", "srv_agent_port": "0"}
 """Values that mark fields of the saved state as unchanged at run time."""
+DOWN_FIELDS = {"srv_op_state": "0", "srv_admin_state": "0", "srv_check_result": "2", "srv_check_health": "0"}
+"""The saved state of a server that has failed its checks."""
+PRIMARY_BACKENDS = tuple(f"redis_{instance}_primary" for instance in SWITCHOVER_ORDER)
 SETTLE_SECONDS = 5.0
 """How long a release waits for HAProxy to see exactly one primary."""
 POLL_SECONDS = 0.025
@@ -302,17 +306,29 @@ def filter_server_state(state: str, endpoints: Mapping[tuple[str, str], str]) ->
     """Filter a server state dump to the servers whose address has not changed.
 
     HAProxy treats saved ports as runtime changes, which override a changed configuration. So a server that moved loses
-    its state, and the addresses of checks are always left to the configuration.
+    its state, and the addresses of checks are always left to the configuration. A new Redis server starts as down,
+    because it is a replica.
     """
     lines = state.splitlines()
     names = next((line for line in lines if line.startswith("# be_id")), "#").split()[1:]
     kept = lines[:2]  # The format version and the column names.
-    for line in lines[2:]:
-        fields = dict(zip(names, line.split(), strict=False))
+    saved = [dict(zip(names, line.split(), strict=False)) for line in lines[2:]]
+    for fields in [*saved, *_new_replicas(saved, endpoints)]:
         endpoint = endpoints.get((fields.get("be_name", ""), fields.get("srv_name", "")))
         if endpoint and endpoint == f"{fields.get('srv_addr')}:{fields.get('srv_port')}":
             kept.append(" ".join((fields | UNCHANGED_FIELDS).values()))
     return "\n".join(kept) + "\n"
+
+
+def _new_replicas(saved: list[dict[str, str]], endpoints: Mapping[tuple[str, str], str]) -> Iterator[dict[str, str]]:
+    for backend in PRIMARY_BACKENDS:
+        known = {fields["srv_name"]: fields for fields in saved if fields.get("be_name") == backend}
+        names = [name for of_backend, name in endpoints if of_backend == backend]
+        for number, name in enumerate(names, 1):
+            if known and name not in known:
+                address, _, port = endpoints[backend, name].rpartition(":")
+                identity = {"srv_id": str(number), "srv_name": name, "srv_addr": address, "srv_port": port}
+                yield next(iter(known.values())) | identity | DOWN_FIELDS
 
 
 def query_local_agent(request: str) -> Any:

@@ -1,0 +1,177 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The steps of a growth. Each is idempotent."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Sequence
+
+from trivet.changes.grow import inventory
+from trivet.changes.grow.plan import GrowPlan, Step
+from trivet.changes.run.remote import log_roles
+from trivet.changes.scaling.steps import ScalingSteps
+from trivet.errors import ChangeHalted, RemoteError
+from trivet.machines.ansible import run_playbook
+from trivet.machines.remote import Nodes
+from trivet.model import Node
+from trivet.node.common.wait import attempts
+from trivet.node.specs import files, redis
+from trivet.node.specs.host import GROWING_FILE
+from trivet.node.specs.web import NGINX_PORT
+
+COPY_SECONDS = 24 * 3600.0
+"""The limit for copying the database or the files."""
+READY_SECONDS = 120.0
+POLL_SECONDS = 2.0
+MARKER = str(GROWING_FILE.default)
+STOP_SERVICES = """
+for unit in trivet-shared trivet-glusterfs-bricks glusterd redis-sentinel redis-cache redis-session mariadb; do
+  systemctl cat "$unit.service" >/dev/null 2>&1 || continue
+  systemctl disable --now "$unit.service" || exit
+done
+"""
+RESET_SENTINEL = '"$(command -v redis-cli || command -v valkey-cli)" -e -h "$1" -p "$2" SENTINEL RESET "*"'
+
+
+class GrowSteps:
+    """Runs the steps. ``nodes`` follows the inventory, which the first step and an abort change."""
+
+    def __init__(self, nodes: Nodes, plan: GrowPlan, owner: str, log: Callable[[str, str], None]) -> None:
+        self.nodes = nodes
+        self._plan = plan
+        self._owner = owner
+        self._log = log
+        self._first = nodes.environment.nodes[0]
+        self._volume = nodes.environment.terms[files.VOLUME]
+
+    @property
+    def _new(self) -> tuple[Node, ...]:
+        return self.nodes.environment.nodes[1:]
+
+    def apply(self, step: Step) -> None:
+        special = {
+            Step.INSTALL: self._install,
+            Step.FILES: self._copy_files,
+            Step.RELEASES: self._start_application,
+            Step.CONVERGE: self._converge,
+            Step.HEALTH: self._check_health,
+            Step.DETACH: self._detach,
+            Step.REVERT: self._revert,
+        }
+        special.get(step, lambda: self._playbook(f"grow/{step}.yml"))()
+
+    def _install(self) -> None:
+        self._run([self._first], "touch", MARKER)
+        self.nodes = self.nodes.of(inventory.add_nodes(self.nodes.environment, self._plan))
+        self._playbook("grow/install.yml")
+        self._run(self._new, "touch", MARKER)
+
+    def _copy_files(self) -> None:
+        self._playbook("grow/files.yml")
+        self._wait(self._missing_files, COPY_SECONDS, "the shared files")
+
+    def _missing_files(self) -> str:
+        """Heal, and then count: no pending heal alone would also describe a brick that was never marked as empty."""
+        self._run(self.nodes.environment.nodes, "systemctl", "is-active", "glusterd")
+        try:
+            self.nodes.agent(self._first, "files", "heal", "--timeout", "30", timeout=300)
+        except RemoteError as error:
+            return error.message
+        before, copies, after = (self._count_files(nodes) for nodes in ([self._first], self._new, [self._first]))
+        missing = min(*before, *after) - min(copies)
+        return f"a new node lacks {missing} files" if missing > 0 else ""
+
+    def _count_files(self, nodes: Sequence[Node]) -> list[int]:
+        script = 'find "$1" -ignore_readdir_race -path "$1/.glusterfs" -prune -o -printf . | wc -c'
+        brick = str(self.nodes.environment.terms[files.BRICK])
+        return [int(output) for output in self._run(nodes, "sh", "-c", script, "sh", brick, timeout=3600)]
+
+    def _start_application(self) -> None:
+        self._playbook("grow/releases.yml")
+        self._wait(self._differing_page, READY_SECONDS, "real pages from the new nodes")
+
+    def _differing_page(self) -> str:
+        """Compare with the first node, because a shop may redirect its home page, or not be deployed yet."""
+        environment = self.nodes.environment
+        for path in ("/", environment.application.health_page) if environment.application else ("/",):
+            statuses = {}
+            for node in environment.nodes:
+                url = f"http://{node.address}:{environment.terms[NGINX_PORT]}{path}"
+                curl = ["curl", "--noproxy", "*", "-s", "-o", "/dev/null", "-m", "20", "-w", "%{http_code}"]
+                statuses[node.name] = self.nodes.run(
+                    self._first, [*curl, "-H", f"Host: {environment.domain}", url]
+                ).output
+            if len(set(statuses.values())) > 1:
+                return f"{path} has status " + ", ".join(f"{status} on {name}" for name, status in statuses.items())
+        return ""
+
+    def _converge(self) -> None:
+        self._playbook("site.yml")
+        self._run(self.nodes.environment.nodes, "rm", "-f", MARKER)
+
+    def _check_health(self) -> None:
+        ScalingSteps(self.nodes.environment, self.nodes, (), self._owner, self._log).check_health()
+
+    def _detach(self) -> None:
+        """Make the first node independent of the new ones, and stop those. They may be unreachable."""
+        self._remove_bricks()
+        for result in self.nodes.run_on(self._new, ["sh", "-c", STOP_SERVICES], timeout=600):
+            if result.code != 0:
+                self._log(result.node, f"its services were not stopped: {result.error or result.reason}")
+
+    def _remove_bricks(self) -> None:
+        """The volume needs a majority of its bricks, so they go before their services stop."""
+        brick = self.nodes.environment.terms[files.BRICK]
+        bricks = [f"{node.address}:{brick}" for node in self._plan.nodes]
+        if bricks[0] in self._gluster("volume", "info", self._volume).split():
+            self._wait(self._unhealed_on_first_node, COPY_SECONDS, "the first node to have every file")
+            self._gluster("volume", "remove-brick", self._volume, "replica", "1", *bricks, "force")
+        peers = self._gluster("pool", "list").split()
+        for node in self._plan.nodes:
+            if node.address in peers or node.name in peers:
+                self._gluster("peer", "detach", node.address, "force")
+
+    def _unhealed_on_first_node(self) -> str:
+        """Describe the changes that only the new bricks have, because the first one was down."""
+        summary = self._gluster("volume", "heal", self._volume, "info", "summary", timeout=3600)
+        counts = re.findall(r"Total Number of entries: (\S+)", summary)
+        pending = [count for count in counts[1:] if count not in ("0", "-")]
+        # A new brick also lists what the other new one lacks, so only two connected bricks can be the sole source.
+        return f"{pending[0]} entries need healing" if len(pending) == 2 else ""
+
+    def _revert(self) -> None:
+        self.nodes = self.nodes.of(inventory.remove_nodes(self.nodes.environment, self._plan))
+        self._playbook("grow/revert.yml")
+        port = str(self.nodes.environment.terms[redis.SENTINEL_PORT])
+        self._run([self._first], "sh", "-c", RESET_SENTINEL, "sh", self._first.address, port)
+        self._run([self._first], "rm", "-f", MARKER)
+
+    def _gluster(self, *arguments: str, timeout: float = 300) -> str:
+        return self._run([self._first], "gluster", "--mode=script", *arguments, timeout=timeout)[0]
+
+    def _run(self, nodes: Iterable[Node], *command: str, timeout: float = 30) -> list[str]:
+        """Return the command's output on each node. Raise ChangeHalted if it fails on any."""
+        results = self.nodes.run_on(nodes, command, timeout)
+        for result in results:
+            if result.code != 0:
+                raise ChangeHalted(f"{result.node}: {command[0]}: {result.error or result.output or result.reason}")
+        return [result.output for result in results]
+
+    def _playbook(self, playbook: str) -> None:
+        run_playbook(
+            self.nodes.environment,
+            playbook,
+            variables={"trivet_growing": True},
+            listener=log_roles(lambda role: self._log("all", role)),
+            interruptible=False,
+            timeout=COPY_SECONDS,
+        )
+
+    def _wait(self, get_problem: Callable[[], str], seconds: float, what: str) -> None:
+        logged = ""
+        for _ in attempts(seconds, POLL_SECONDS):
+            if not (problem := get_problem()):
+                return
+            if problem != logged:
+                self._log("waiting", logged := problem)
+        raise ChangeHalted(f"timed out after {seconds:.0f} s waiting for {what}: {logged}")
