@@ -116,7 +116,7 @@ def init(
     Prompts for missing values. With --provider, also shows the monthly price, creates the machines and a load balancer,
     and converges them; run it again to resume. The API token is read from $HCLOUD_TOKEN, a prompt or stdin.
 
-    One server needs no gateway address, and can grow to three later. If it is this machine, root gets an SSH login to it.
+    One server needs no gateway address, and can grow later. If it is this machine, root gets an SSH login to it.
 
     Example: trivet init shop --project ~/project --node 10.0.0.11 --domain shop.example.com
 

@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
 import yaml
@@ -15,7 +16,6 @@ from trivet.errors import InputError
 from trivet.machines.ansible import load_environment
 from trivet.model import Environment
 from trivet.model.environment import SERVICE_GROUP
-from trivet.node.common.atomic import replace_file
 
 GATEWAYS = "trivet_gateway_addresses"
 NODES_FILE = "trivet-nodes.yml"
@@ -55,30 +55,33 @@ def _host_variables(node: NewNode) -> dict[str, Any]:
 
 def _write(environment: Environment, nodes: str, variables: Mapping[str, Any], names: tuple[str, ...]) -> Environment:
     nodes_file, settings_file = environment.inventory / NODES_FILE, environment.inventory / SETTINGS_FILE
-    before = {path: path.read_text("utf-8") if path.exists() else "" for path in (nodes_file, settings_file)}
-
-    def store(texts: Mapping[Any, str]) -> None:
-        for path, text in texts.items():
-            if text:
-                path.parent.mkdir(parents=True, exist_ok=True)
-                replace_file(path.resolve(), text, path.stat().st_mode & 0o777 if path.exists() else None)
-            else:
-                path.unlink(missing_ok=True)
-
+    before = {path: _read(path) for path in (nodes_file, settings_file)}
     try:
-        store({nodes_file: nodes, settings_file: with_variables(before[settings_file], variables)})
+        _store({nodes_file: nodes, settings_file: with_variables(before[settings_file], variables)})
         loaded = load_environment(str(environment.inventory))
         differing = [name for name, value in variables.items() if loaded.variables.get(name) != value]
         if differing or tuple(node.name for node in loaded.nodes[1:]) != names:
             raise InputError(f"another file sets {', '.join(differing) or SERVICE_GROUP}")
     except (InputError, OSError, yaml.YAMLError) as error:
-        store(
-            {path: text for path, text in before.items() if text != (path.read_text("utf-8") if path.exists() else "")}
-        )
+        _store(before)
         raise InputError(
             f"cannot update {environment.inventory}: {error}", f"move {', '.join(variables)} to {settings_file}"
         ) from error
     return loaded
+
+
+def _read(path: Path) -> str:
+    return path.read_text(encoding="utf-8") if path.exists() else ""
+
+
+def _store(texts: Mapping[Path, str]) -> None:
+    """Write the files that differ, and remove those whose text is empty."""
+    for path, text in texts.items():
+        if not text:
+            path.unlink(missing_ok=True)
+        elif text != _read(path):
+            path.parent.mkdir(parents=True, exist_ok=True)
+            replace_file(path.resolve(), text, path.stat().st_mode & 0o777 if path.exists() else None)
 
 
 def with_variables(text: str, variables: Mapping[str, Any]) -> str:

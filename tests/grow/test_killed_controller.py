@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The controller is killed in each step of a growth."""
+
+from __future__ import annotations
+
+import subprocess
+import time
+
+import pytest
+
+from tests.failures.commands import Run, describe_failures, incus, on, trivet
+from tests.grow.server import Server
+from tests.labs import wait_until_healthy
+from trivet.changes.grow.plan import STEP_DESCRIPTIONS, Step
+
+pytestmark = pytest.mark.piece(number=2)
+
+
+def kill(server: Server, run: Run) -> None:
+    """Kill the run, and drop its lease, for whose expiry the next run would otherwise wait."""
+    run.kill()
+    for name in server.names:
+        on(name, "rm -f /var/lib/trivet/lease.json")
+
+
+def test_an_abort_returns_to_one_node_although_a_new_one_is_off(server: Server) -> None:
+    before = {path: path.read_bytes() for path in server.inventory.rglob("*.yml")}
+
+    def grow_and_abort() -> None:
+        run = Run(*server.grow)
+        run.until("step begins", step=Step.FILES)
+        while "Number of Bricks: 1 x 3" not in on(server.names[0], "gluster volume info"):
+            time.sleep(0.2)
+        run.kill()
+        converge = subprocess.run(["trivet", "converge", server.env], capture_output=True, timeout=300)
+        assert converge.returncode != 0
+        incus("stop", "--force", server.names[2])
+        trivet("grow", server.env, "--abort", "--yes")
+
+    print(describe_failures(server.under_load(grow_and_abort)))
+    incus("delete", "--force", *server.names[1:])
+    wait_until_healthy(server.env)
+    assert server.load().gateways == () and {path.name for path in server.inventory.rglob("*.yml")} == {
+        path.name for path in before
+    }
+    assert server.status_variable(0, "wsrep_cluster_size") == "1"
+
+
+def test_the_growth_is_finished_without_a_failed_request(server: Server) -> None:
+    trivet("lab", "up", server.lab.name, "--like", "production")
+
+    def grow_with_kills() -> None:
+        run = Run(*server.grow)
+        for step in STEP_DESCRIPTIONS:
+            run.until("step begins", step=step)
+            # Most steps have changed something by then, and none has ended.
+            time.sleep(4)
+            kill(server, run)
+            run = Run("grow", server.env, "--resume", "--yes")
+        assert run.ended() == 0, run.error
+
+    report = server.under_load(grow_with_kills)
+    assert report.total.failures == 0, describe_failures(report)
+    assert server.status_variable(0, "wsrep_cluster_weight") == "3"
+    wait_until_healthy(server.env)
+    server.assert_equal_bricks()

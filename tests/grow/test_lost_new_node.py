@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A new node loses power in each step of a growth."""
+
+from __future__ import annotations
+
+import subprocess
+import time
+
+import pytest
+
+from tests.failures.commands import Run, describe_failures, incus, on
+from tests.grow.server import Server
+from tests.labs import wait_until_healthy
+from trivet.changes.grow.plan import STEP_DESCRIPTIONS
+from trivet.containers import instances
+
+pytestmark = pytest.mark.piece(number=3)
+OFF_SECONDS = 20
+
+
+def test_the_shop_serves_and_the_growth_is_finished(server: Server) -> None:
+    health_page = ["curl", "-fsm10", "-o/dev/null", f"http://{server.lab.nodes[0].address}/health_check.php"]
+    served = {}
+
+    def grow_with_power_cuts() -> None:
+        run = Run(*server.grow)
+        for number, step in enumerate(STEP_DESCRIPTIONS):
+            run.until("step begins", step=step)
+            time.sleep(4)
+            name = server.names[1 + number % 2]
+            incus("stop", "--force", name)
+            time.sleep(OFF_SECONDS)
+            served[step] = subprocess.run(health_page).returncode == 0
+            instances.start(name)
+            on(name, "until systemctl is-active --quiet ssh; do sleep 1; done")
+            # A step that did not need the node has ended. The run is then stopped at the next one.
+            run.process.terminate()
+            if run.ended() == 0:
+                return
+            print(run.error)
+            run = Run("grow", server.env, "--resume", "--yes")
+        assert run.ended() == 0, run.error
+
+    print(describe_failures(server.under_load(grow_with_power_cuts)))
+    assert served == dict.fromkeys(STEP_DESCRIPTIONS, True)
+    assert server.status_variable(0, "wsrep_cluster_weight") == "3"
+    wait_until_healthy(server.env)
+    server.assert_equal_bricks()
