@@ -16,6 +16,7 @@ from trivet.errors import InputError
 from trivet.machines.ansible import load_environment
 from trivet.model import Environment
 from trivet.model.environment import SERVICE_GROUP
+from trivet.node.common.atomic import replace_file
 
 GATEWAYS = "trivet_gateway_addresses"
 NODES_FILE = "trivet-nodes.yml"
