@@ -66,7 +66,7 @@
   loop: "{{ query('ansible.builtin.fileglob', grid_search_package_directory ~ '/opensearch_*.deb') }}"
   when:
     - grid_search_package_directory != ''
-    - __grid_integration
+    - __grid_has_branches
     - inventory_hostname == __grid_first
 
 - name: Fetch the Solr archive for branch environments
@@ -75,7 +75,7 @@
     tasks_from: archive
   when:
     - lookup('trivet.commerce.contract', 'solr_enabled')
-    - __grid_integration
+    - __grid_has_branches
     - inventory_hostname == __grid_first
 
 - name: Prepare the machine for builds

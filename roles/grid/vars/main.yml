@@ -24,8 +24,9 @@ __grid_desk_socket: /run/trivet-desk/socket
 __grid_login_name: trivet
 __grid_contract: "{{ lookup('trivet.commerce.contract') }}"
 __grid_integration: "{{ __grid_projects.projects.values() | selectattr('integration') | list | length > 0 }}"
+__grid_has_branches: "{{ __grid_integration or __grid_projects.projects.values() | selectattr('previews', 'defined') | list | length > 0 }}"
 __grid_followed: "{{ __grid_projects.projects | dict2items | selectattr('value.origin') | map(attribute='key') | list }}"
-__grid_has_router: "{{ __grid_integration or grid_console | bool or __grid_followed | length > 0 }}"
+__grid_has_router: "{{ __grid_has_branches or grid_console | bool or __grid_followed | length > 0 }}"
 __grid_orders: "{{ grid_acme | bool and __grid_has_router }}"
 __grid_certified: ["*.{{ grid_domain }}", "{{ grid_domain }}"]
 __grid_directories:
