@@ -77,6 +77,7 @@ ACTIONS: Mapping[str, Action] = {
     "environment info": Action(VIEWER),
     "environment url": Action(VIEWER, {}),
     "environment snapshot list": Action(VIEWER),
+    "environment preview list": Action(VIEWER, branch=False),
     "activity list": Action(VIEWER, {**OUTPUT_OPTIONS, "--limit": VALUE}),
     "activity log": Action(VIEWER),
     BRANCH: Action(
@@ -205,6 +206,7 @@ ACTIONS: Mapping[str, Action] = {
             "variables",
         ),
     ),
+    "environment preview approve": Action(ADMIN),
     "environment deactivate": Action(
         ADMIN,
         {},

@@ -57,11 +57,11 @@ def authorize(settings: Settings, registry: Registry, user: str, command: str) -
         if rest.strip():
             raise InputError(f"{CONSOLE} takes no arguments")
         return ["desk", "link"]
-    if not action.branch:
-        project = _resolve_project(settings, user, rest.strip())
-        project.require_role(user, action.role, "")
-        return [*name.split(), "--project", project.name]
     options, positionals, passthrough = _split_arguments(name, action, rest)
+    if not action.branch:
+        project = _resolve_project(settings, user, " ".join(positionals))
+        project.require_role(user, action.role, "")
+        return [*name.split(), *options, "--project", project.name]
     if not positionals:
         raise InputError(f"missing branch; usage: {name} BRANCH")
     project, branch = _resolve_branch(settings, registry, user, positionals[0])
@@ -119,7 +119,10 @@ def _split_arguments(name: str, action: Action, rest: str) -> tuple[list[str], l
         argument = remaining.pop(0)
         if argument.startswith("-"):
             options += _check_option(name, action, argument)
-            options += [remaining.pop(0)] if action.options[argument] and remaining else []
+            if action.options[argument]:
+                if not remaining:
+                    raise InputError(f"{argument} needs a value")
+                options.append(remaining.pop(0))
         else:
             positionals.append(argument)
     return options, positionals, ""

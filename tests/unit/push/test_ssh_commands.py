@@ -150,9 +150,13 @@ def test_no_input_produces_a_disallowed_option(registry: Registry, verb: str, pa
         ("ben", "tunnel feature --write", "tunnel --stdio --write -- shop:feature"),
         ("anna", "tunnel production redis --write", "tunnel --stdio --write -- shop:production redis"),
         ("ben", "logs main error php --since 1h --grep -x", "logs --since 1h --grep -x -- shop:main error php"),
+        ("ben", "logs main --grep a error --grep b php", "logs --grep a --grep b -- shop:main error php"),
+        ("vera", "environment preview list", "environment preview list --project shop"),
+        ("vera", "environment preview list shop --json", "environment preview list --json --project shop"),
+        ("anna", "environment preview approve pr-12 abc", "environment preview approve -- shop:pr-12 abc"),
     ],
 )
-def test_allows_exports_tunnels_and_log_filters(registry: Registry, person: str, asked: str, words: str) -> None:
+def test_allows_exports_tunnels_logs_and_previews(registry: Registry, person: str, asked: str, words: str) -> None:
     assert authorize(SETTINGS, registry, person, asked) == words.split()
 
 
@@ -163,8 +167,11 @@ def test_allows_exports_tunnels_and_log_filters(registry: Registry, person: str,
         ("ben", "tunnel production database --write", "this requires admin"),
         ("anna", "tunnel production --grid other", "--grid is not allowed"),
         ("anna", "export db production --file a", "--file is not allowed"),
+        ("ben", "logs main error --grep", "--grep needs a value"),
+        ("ben", "environment preview approve pr-12 abc", "this requires admin"),
+        ("anna", "environment preview connect", "accepts only"),
     ],
 )
-def test_refuses_exports_and_tunnels(registry: Registry, person: str, asked: str, words: str) -> None:
+def test_refuses_exports_tunnels_logs_and_previews(registry: Registry, person: str, asked: str, words: str) -> None:
     with pytest.raises(InputError, match=words):
         authorize(SETTINGS, registry, person, asked)
