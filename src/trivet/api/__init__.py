@@ -13,7 +13,7 @@ from trivet.api._deprecated import DeprecatedModules
 from trivet.api._lazy import LazyModule
 
 if TYPE_CHECKING:
-    from trivet.api.application import Crons, Magento, Variables
+    from trivet.api.application import Crons, LogReader, Magento, Variables
     from trivet.api.data import Database, Mounts
     from trivet.api.environment import Environment
     from trivet.api.export import Exports
@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from trivet.api.integrity import Integrity
     from trivet.api.lab import Lab
     from trivet.api.monitoring import Cache, Metrics
+    from trivet.api.previews import Previews
     from trivet.chaos import run_chaos
     from trivet.chaos import select_scenarios as chaos_scenarios
     from trivet.machines.ansible import PlaybookEvent, known_environments, load_environment
@@ -57,10 +58,12 @@ __all__ = [
     "Guard",
     "Integrity",
     "Lab",
+    "LogReader",
     "Magento",
     "Metrics",
     "Mounts",
     "PlaybookEvent",
+    "Previews",
     "Project",
     "ProjectFinding",
     "ProviderCatalog",

@@ -8,7 +8,7 @@ from typing import Annotated, Any
 
 import typer
 
-from trivet.api.previews import Previews
+from trivet.api import Previews
 from trivet.cli.arguments import Json
 from trivet.cli.grid_proxy import forward_to_grid
 from trivet.cli.output import FAILED, Output, Parts, table_of
