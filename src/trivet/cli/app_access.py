@@ -4,10 +4,14 @@
 from __future__ import annotations
 
 import re
+import select
+import signal
 import sys
+import threading
 import time
+from contextlib import suppress
 from datetime import UTC, datetime
-from typing import Annotated
+from typing import Annotated, TextIO
 
 import typer
 
@@ -81,7 +85,7 @@ def logs(
     Example: trivet logs production error exception.log --since 2h --grep checkout --follow
     """
     # Imported here, because `trivet ssh` does not need it.
-    from trivet.api.application import LogReader
+    from trivet.api import LogReader
 
     names, start = [name, *(more or [])], _parse_since(since) if since else None
     environment = Environment.locate(env)
@@ -108,6 +112,7 @@ def logs(
     is_default = getattr(context.get_parameter_source("lines"), "name", "") == "DEFAULT"
     reader = LogReader(environment, names, node=node, lines=None if is_default else lines, since=start, grep=grep or ())
     if follow:
+        threading.Thread(target=_interrupt_on_hangup, args=(sys.stdout,), daemon=True).start()
         errors = reader.follow(print_line, on_error=print_error, on_truncated=print_truncated)
     else:
         result = reader.read()
@@ -120,6 +125,18 @@ def logs(
             print_error(node_name, error)
     if errors:
         raise typer.Exit(INCOMPLETE)
+
+
+def _interrupt_on_hangup(stream: TextIO) -> None:
+    """Act like Ctrl-C once nobody reads the stream.
+
+    Without a terminal, sshd sends no signal when the client is gone, and a filter may never print another line.
+    """
+    output = select.poll()
+    with suppress(OSError, ValueError):  # The stream may have no file descriptor.
+        output.register(stream, 0)
+        if output.poll()[0][1] & (select.POLLERR | select.POLLHUP):
+            signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGINT)
 
 
 def _parse_since(text: str) -> float:

@@ -4,7 +4,9 @@
 from __future__ import annotations
 
 import json
+import os
 import shlex
+import signal
 import time
 from dataclasses import dataclass, field
 from typing import Any
@@ -13,8 +15,7 @@ import pytest
 from typer.testing import CliRunner
 
 from tests.unit.environments import environment
-from trivet.api import Environment
-from trivet.api.application import LogReader
+from trivet.api import Environment, LogReader
 from trivet.api.types import LogLine
 from trivet.cli.main import app
 from trivet.errors import InputError
@@ -142,3 +143,16 @@ def test_an_exception_in_the_callback_stops_all_nodes(agents: Agents) -> None:
 
     with pytest.raises(LookupError, match=r"php.*enough"):
         LogReader(Environment(environment()), "php").follow(stop)
+
+
+def test_following_ends_when_nobody_reads_the_output(agents: Agents, monkeypatch: pytest.MonkeyPatch) -> None:
+    agents.endings = dict.fromkeys((ONE, TWO, THREE), "exec sleep 60")
+    read, write = os.pipe()
+    os.close(read)
+    handler = signal.signal(signal.SIGINT, signal.default_int_handler)
+    try:
+        with os.fdopen(write, "w") as stream, monkeypatch.context() as patch:
+            patch.setattr("sys.stdout", stream)
+            assert app(["logs", "test", "error", "--grep", "rare", "--follow"], standalone_mode=False) == 130
+    finally:
+        signal.signal(signal.SIGINT, handler)
