@@ -26,7 +26,8 @@ from trivet.node.specs.registry import terms_of
 from trivet.operations import export
 from trivet.push import settings
 from trivet.push.activity import activities
-from trivet.release.project.cleaning import FILE, Rules
+from trivet.release.project.cleaning import FILE, Rules, preset
+from trivet.release.runtime.private import PRIVATE_FOLDERS
 
 
 class Grid:
@@ -165,12 +166,16 @@ def test_a_truncated_download_leaves_no_file(marked, monkeypatch, tmp_path):
 
 def media_client(folder: Path, command):
     private = ["customer/a", "downloadable/a", "catalog/product/cache/a", "anna@customer.de.pdf", "old.SQL.gz", "erp/a"]
-    for name in ("catalog/product/a.jpg", "wysiwyg/customer/logo@2x.png", *private):
+    for name in ("catalog/product/a.jpg", "wysiwyg/customer/logo@2x.png", ".thumbswysiwyg/a.jpg", *private):
         (folder / "pub/media" / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / "pub/media" / name).write_text(name)
     (folder / "pub/media/link").symlink_to("customer/a")
     (folder / "pub/media/copy.jpg").hardlink_to(folder / "pub/media/catalog/product/a.jpg")
     return Mock(mount_path=lambda name: f"{folder}/{name}", shell=lambda argv, terminal: command(*argv))
+
+
+def test_the_preset_excludes_every_folder_that_nginx_denies():
+    assert {f"./{name}" for name in PRIVATE_FOLDERS} <= set(preset("magento").left_out)
 
 
 def test_media_omit_private_and_resized_files(marked, tmp_path):

@@ -23,7 +23,7 @@ from trivet.machines.scratch import ScratchDatabase
 from trivet.node.common.sql import identifier, literal
 from trivet.node.magento.database import CONFIG_TABLE
 from trivet.release.project.cleaning import FILE, Rules, preset
-from trivet.release.runtime.private import MEDIA, PRIVATE_FOLDERS, SCRIPTS_AND_DUMPS
+from trivet.release.runtime.private import MEDIA, SCRIPTS_AND_DUMPS
 
 ENCRYPTED = "^[0-9]+:[0-9]+:([^:]+:)?[A-Za-z0-9+/]{11,}=*$"
 """Matches a value that any of Magento's ciphers has encrypted."""
@@ -110,7 +110,7 @@ def write_mount(client: ApplicationClient, mount: str, rules: Rules, target: Sin
     directory = client.mount_path(mount or mounts[0])
     excluded = list(rules.left_out)
     if directory.endswith(f"/{MEDIA}"):
-        excluded += [*preset("magento").left_out, *(f"./{name}" for name in PRIVATE_FOLDERS), "./.thumbs*"]
+        excluded += preset("magento").left_out
     options = ["--hard-dereference", "--warning=no-file-changed", *(f"--exclude={pattern}" for pattern in excluded)]
     command = client.shell(["tar", "--create", *options, "--directory", directory, "."], terminal=False)
     compressed, count = _Gzip(target), 0

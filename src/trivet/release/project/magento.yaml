@@ -166,4 +166,5 @@ target:
 media:
   mounts: [pub/media]
   exclude:
-    [./customer, ./customer_address, ./custom_options, ./import, ./tmp, ./captcha, ./catalog/product/cache]
+    [./customer, ./customer_address, ./custom_options, ./downloadable, ./import, ./tmp, ./captcha,
+     ./catalog/product/cache, "./.thumbs*"]
