@@ -644,6 +644,50 @@ def site_password(out: Path) -> None:
     new_inventory(out / "shop", request)
 
 
+@writer("3d679150")
+def previews(out: Path) -> None:
+    from trivet.operations import previews
+    from trivet.push.preview_store import LIVE, Preview, PreviewStore
+
+    store, commit, url = PreviewStore("shop", out / "grid/previews"), "c0ffee00" * 5, "https://pr-12.example/"
+    preview = Preview(12, True, commit, "main", LIVE, f"Live at {url}", url, commit, "anna", True, f"Live at {url}")
+    with store.lock(), store.open_log(preview.number) as log:
+        store.save(replace(preview, key=SECRET.encode().hex().ljust(32, "0")))
+        log.write("Opening application shop and its relationships\n")
+        store.rate_limited_until = NOW + 60
+    mock(previews, SECRETS_DIRECTORY=folder(out / "grid/webhook"), PullRequests=MagicMock())
+    mock(previews, _load=lambda name: (Stub(name=name), Stub(repository="me/shop")))
+    previews.connect("shop", SECRET)
+
+
+@writer("3d679150")
+def export_database(out: Path) -> None:
+    from trivet.operations import export
+    from trivet.push.settings import Project
+
+    servers = ("load_environment", "require_backups", "Nodes", "connect_to_application", "scratch_image")
+    mock(export, **{name: MagicMock() for name in (*servers, "scratch_database", "restore_backup")})
+    mock(export, EXPORTS=out / "grid/exports", ACTIVITIES=Path("activities"))
+    mock(export, get_backup=lambda *_: Stub(id="20261228-000000"))
+    mock(export, write_database=lambda _server, _triggers, _rules, target, _log: target.write(b"DO 1;\n"))
+    mock(export.LocalExports, _rules_file=b"like: magento\n")
+    export.LocalExports(Project("shop", {"production": "shop"}, ()), "production", print).refresh()
+    (out / "grid/exports/.shop.refresh.0").unlink()
+
+
+@writer("3d679150")
+def grown_inventory(out: Path) -> None:
+    from trivet.changes.grow.inventory import add_nodes
+    from trivet.changes.grow.plan import GrowRequest
+    from trivet.changes.grow.planner import draft_plan
+    from trivet.operations.new_inventory import EnvironmentKind, InventoryRequest, new_inventory
+
+    request = InventoryRequest(EnvironmentKind.PRODUCTION, "shop", ["192.0.2.11"], (), ["shop.example"])
+    environment = new_inventory(out / "shop", request)
+    growth = GrowRequest(["192.0.2.12", "192.0.2.13"], ["192.0.2.21", "192.0.2.22", "192.0.2.23"])
+    add_nodes(environment, draft_plan(environment, growth))
+
+
 def write(commit: str) -> None:
     """Run the writers of a commit in the current folder, and copy their output without secrets or local paths."""
     import trivet

@@ -19,7 +19,6 @@ from trivet.push.settings import CONVERGE_HINT, FILE
 
 DIRECTORY = Path("/srv/trivet/previews")
 """Only root and the ``git`` account can enter it."""
-FORMAT = formats.Format()
 UNAPPROVED, QUEUED, DEPLOYING, LIVE, FAILED = "unapproved", "queued", "deploying", "live", "failed"
 _READABLE = 0o644
 
@@ -95,7 +94,8 @@ class PreviewStore:
     def find(self, number: int) -> Preview | None:
         path = self._directory / f"{number}.json"
         try:
-            return Preview(**formats.known_keys(Preview, FORMAT.checked(json.loads(path.read_text(encoding="utf-8")))))
+            data = formats.PREVIEW.checked(json.loads(path.read_text(encoding="utf-8")))
+            return Preview(**formats.known_keys(Preview, data))
         except FileNotFoundError:
             return None
         except (OSError, ValueError, TypeError, AttributeError) as error:

@@ -59,6 +59,7 @@ LAB = Format()
 METRICS_DETAILS = Format()
 NODE_SETTINGS = Format()
 """For all files that a converge writes for the agent."""
+PREVIEW = Format()
 PREVIOUS_DATABASE = Format()
 RELEASE = Format()
 SERVED_INSTANCE = Format()
