@@ -25,6 +25,7 @@ import zlib
 from pathlib import Path
 from unittest.mock import patch
 
+from tests.push import fake_service
 from tests.unit.surface import internals
 from tests.unit.surface.console_client import Console, add_operation, client, free_port, wait_for
 from tests.unit.surface.fakes import BACKUP, DUMP, REQUEST
@@ -242,6 +243,9 @@ def application(trivet, programs, server):
         trivet("ssh test -- false")
     trivet("logs test --json")
     trivet("logs test access --json")
+    records = [{"log": "access", "truncated": True}, {"log": "access", "time": 1.5, "text": "GET /"}]
+    with replying(programs, "logs --query", "".join(f"{json.dumps(record)}\n" for record in records)):
+        trivet("logs test access error --since 1h --grep get --json")
     with one_node_down(programs):
         trivet("logs test access --json", "a node is down")
     trivet("cron list test --json")
@@ -567,6 +571,32 @@ def branches(trivet, programs, server):
     write(root / "etc/trivet/acme.json", {**order, "directory": "https://acme.example/"})
     with replying(programs, "^lego", Reply(err="refused", code=1)):
         trivet("grid certificate --json", "the order fails")
+
+
+@section
+def previews(trivet, programs, server):
+    root = programs.root
+    become_grid_machine(root)
+    git("init", "--quiet", "--bare", str(root / "srv/trivet/git/store.git"))
+    programs.overrides["cat /proc/meminfo"] = "MemTotal: 64000000 kB\nMemAvailable: 64000000 kB\n"
+    commit = Path("project/.git/refs/heads/main").read_text().strip()
+    settings = json.loads((root / "etc/trivet/projects.json").read_text())
+    with fake_service.serving("gitlab") as api:
+        settings["projects"]["store"] |= {
+            "origin": str(root / "work/project"),
+            "previews": {"service": api.service, "api": api.api, "repository": "me/shop"},
+        }
+        write(root / "etc/trivet/projects.json", settings)
+        git("-C", "project", "update-ref", api.head_ref(1), commit)
+        api.open(1, commit, "main", fork=True)
+        trivet("environment preview connect --json", stdin=fake_service.TOKEN)
+        trivet("environment preview update --json")
+        trivet("environment preview approve pr-1 {commit} --json", commit=commit)
+        trivet("environment preview list --json")
+        api.close(1)
+        api.failures.append(("GET /projects/me%2Fshop/merge_requests/1", (403, {}, {})))
+        trivet("environment preview update --json", "the API refuses a request")
+        trivet("environment preview update --json", "the request is closed")
 
 
 @section
