@@ -50,7 +50,7 @@ def webhook(
     rows = {
         "URL": settings["address"],
         "content type": "application/json",
-        "events": "push only",
+        "events": "push; with previews, also pull or merge request events",
         "secret": settings["secret"],
         "deploy key (read-only)": settings["deploy_key"],
     }
