@@ -54,6 +54,7 @@ def running() -> Iterator[LabState]:
                 **servers.enter_context(serving_certificates(lab)),
                 "backup_repository": f"rest:http://{lab.host_address}:{STORE_PORT}/",
                 "dns_zone": ZONE,
+                "grid_nightly_exports": False,
                 # By default, the idle lab runs nine PHP requests a second, each with a database login.
                 "haproxy_health_check_interval_seconds": 3,
             }

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import base64
 import http.client
 import json
 import subprocess
@@ -21,10 +22,12 @@ from tests.push.developer import FORGET, set_up_branches
 from tests.push.fake_service import TOKEN, FakeService, serving
 from trivet.machines.lab import LabState
 
-pytestmark = pytest.mark.piece(number=3)
+pytestmark = pytest.mark.piece(number=4)
 
 ORIGIN, BUNDLE = "git@git.example:me/shop.git", "/srv/upstream.bundle"
 """Git on the grid machine reads the origin from this file."""
+PASSWORD = "password-of-the-test"
+LOGIN = {"Authorization": f"Basic {base64.b64encode(f'trivet:{PASSWORD}'.encode()).decode()}"}
 LEFT = """
 incus list --all-projects --format csv --columns en | grep '^trivet-pr-'
 incus project list --format csv | grep '^trivet-pr-'
@@ -95,17 +98,18 @@ class Upstream:
         """Wait for a commit's status, and follow its links to the test file in the shop."""
         until(lambda: {"success", "failure", "failed"} & set(self.fake.states(commit)))
         status = [item for item in self.fake.statuses if item["sha"] == commit][-1]
-        page = self.request(status["target_url"])[1]
+        assert self.request(status["target_url"])[0] == 401
+        page = self.request(status["target_url"], headers=LOGIN)[1]
         assert status["state"] == "success" and "Opening application" in page, page
         shop = page.partition('<a href="')[2].partition('"')[0]
-        return self.request(f"{shop}assets/push.txt")[1]
+        return self.request(f"{shop}assets/push.txt", headers=LOGIN)[1]
 
 
 @pytest.fixture(params=["github", "gitlab"])
 def upstream(
     request: pytest.FixtureRequest, lab: LabState, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Upstream]:
-    """The lab's project with previews, and an environment ``main`` with a variable."""
+    """The lab's project with previews and a login, and an environment ``main`` with a variable."""
     grid, clone = f"{lab.name}-grid", cloned(lab, tmp_path_factory.mktemp("previews") / "shop")
     key = lab.ssh_key.with_name("push_ed25519.pub").read_text().strip()
     with serving(request.param) as fake:
@@ -117,7 +121,7 @@ def upstream(
             on(grid, f"git config --system url.{BUNDLE}.insteadOf {ORIGIN}")
             project = {"branches": {"production": lab.name}, "keys": [{"name": "lab", "key": key}], "integration": True}
             project |= {"origin": ORIGIN, "previews": {"service": fake.service, "api": fake.api}}
-            set_up_branches(lab, trivet_projects={"shop": project})
+            set_up_branches(lab, trivet_projects={"shop": project}, grid_login=True, grid_login_password=PASSWORD)
             upstream = Upstream(clone, fake, grid, trivet_json("project", "webhook", lab.name))
             clone.git("checkout", "--quiet", "-b", "main")
             upstream.publish()
@@ -151,6 +155,7 @@ def test_ten_requests_of_each_service_leave_no_container(upstream: Upstream, lab
     assert inherited("pr-1") == ["of-main", "of-main"]
     assert upstream.shown(upstream.open(1, "second")) == "second"
     assert "pr-1" in on(upstream.grid, LEFT)
+    assert "refs/previews" not in upstream.clone.git("ls-remote", f"git@{upstream.clone.address}:shop.git")
     code, output = upstream.clone.push("main:refs/heads/pr-1")
     assert code != 0 and "pr-1 is reserved" in output, output
     upstream.close(1)
