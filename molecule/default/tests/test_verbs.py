@@ -135,8 +135,11 @@ def test_two_logs_are_followed_across_a_rotation_and_a_deploy(
     received: queue.Queue[dict[str, str]] = queue.Queue()
     filters = ("--grep", mark.upper(), "--grep", "ready to handle connections")
     argv = ["trivet", "logs", lab.name, "error", "followed.log", "php", *filters, "--lines", "2", "--follow", "--json"]
+    # A shell ignores SIGINT in background jobs, and their children inherit that.
+    argv = ["env", "--default-signal=INT", *argv]
     with subprocess.Popen(argv, stdout=subprocess.PIPE, start_new_session=True) as process:
-        threading.Thread(target=lambda: [received.put(json.loads(row)) for row in process.stdout], daemon=True).start()
+        reader = threading.Thread(target=lambda: [received.put(json.loads(row)) for row in process.stdout], daemon=True)
+        reader.start()
         try:
             expect_step("before")
             write("live")
@@ -154,12 +157,14 @@ def test_two_logs_are_followed_across_a_rotation_and_a_deploy(
             expect_step("deployed")
         finally:
             os.killpg(process.pid, signal.SIGINT)
+            reader.join(SECONDS)
     assert wait_until(lambda: all(node.run("pgrep -f 'logs --quer[y]'").rc == 1 for node in nodes), 30, 1)
     lines = trivet("logs", "error", "followed.log", "--since", "1h", "--grep", mark).splitlines()
     for log in ("error", "followed.log"):
         steps = [line.split()[-1] for line in lines if f" {log} | " in line and "#0" not in line]
         assert steps == ["before", "live", "rotated", "deployed"]
     trivet("ssh", "--", "sh", "-c", "rm var/log/followed.log*")
+    trivet("variable delete", "env:FOLLOWED")
 
 
 def test_a_pause_of_the_crons_is_a_note_and_outlasts_a_deploy(trivet: Command) -> None:
