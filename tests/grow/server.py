@@ -9,12 +9,14 @@ from pathlib import Path
 
 from tests.failures.commands import on
 from trivet.api import measured
+from trivet.changes.grow.plan import STEP_DESCRIPTIONS, Step
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import LabState
 from trivet.model import Environment
 from trivet.probe import ProbeReport
 
 RATE = 20.0
+STEPS = [step for step in STEP_DESCRIPTIONS if step is not Step.CREATE]
 CHECKSUMS = "cd /srv/glusterfs/*/brick && find . -path '*/media/*' -type f -print0 | sort -z | xargs -0 sha256sum"
 
 

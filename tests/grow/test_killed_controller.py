@@ -9,9 +9,9 @@ import time
 import pytest
 
 from tests.failures.commands import Run, describe_failures, incus, on, trivet
-from tests.grow.server import Server
+from tests.grow.server import STEPS, Server
 from tests.labs import wait_until_healthy
-from trivet.changes.grow.plan import STEP_DESCRIPTIONS, Step
+from trivet.changes.grow.plan import Step
 
 pytestmark = pytest.mark.piece(number=2)
 
@@ -51,7 +51,7 @@ def test_the_growth_is_finished_without_a_failed_request(server: Server) -> None
 
     def grow_with_kills() -> None:
         run = Run(*server.grow)
-        for step in STEP_DESCRIPTIONS:
+        for step in STEPS:
             run.until("step begins", step=step)
             # Most steps have changed something by then, and none has ended.
             time.sleep(4)

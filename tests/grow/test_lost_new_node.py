@@ -9,9 +9,8 @@ import time
 import pytest
 
 from tests.failures.commands import Run, describe_failures, incus, on
-from tests.grow.server import Server
+from tests.grow.server import STEPS, Server
 from tests.labs import wait_until_healthy
-from trivet.changes.grow.plan import STEP_DESCRIPTIONS
 from trivet.containers import instances
 
 pytestmark = pytest.mark.piece(number=3)
@@ -24,7 +23,7 @@ def test_the_shop_serves_and_the_growth_is_finished(server: Server) -> None:
 
     def grow_with_power_cuts() -> None:
         run = Run(*server.grow)
-        for number, step in enumerate(STEP_DESCRIPTIONS):
+        for number, step in enumerate(STEPS):
             run.until("step begins", step=step)
             time.sleep(4)
             name = server.names[1 + number % 2]
@@ -42,7 +41,7 @@ def test_the_shop_serves_and_the_growth_is_finished(server: Server) -> None:
         assert run.ended() == 0, run.error
 
     print(describe_failures(server.under_load(grow_with_power_cuts)))
-    assert served == dict.fromkeys(STEP_DESCRIPTIONS, True)
+    assert served == dict.fromkeys(STEPS, True)
     assert server.status_variable(0, "wsrep_cluster_weight") == "3"
     wait_until_healthy(server.env)
     server.assert_equal_bricks()

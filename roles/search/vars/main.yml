@@ -23,7 +23,7 @@ __search_if_one_cpu: "{{ '' if search_cpus | int == 1 else '#' }}"
 
 __search_nodes: "{{ groups['trivet_nodes'] }}"
 # Single-node discovery admits no other node without a restart, so a server that is meant to grow does not use it.
-__search_single: "{{ __search_nodes | length == 1 and lookup('trivet.commerce.contract', 'trivet_gateway_mode') != 'direct' }}"
+__search_single: "{{ __search_nodes | length == 1 and lookup('trivet.commerce.contract', 'trivet_gateway_mode') == 'arp' }}"
 # A single node has nowhere to place a replica.
 __search_copies: "{{ 0 if __search_nodes | length == 1 else 1 }}"
 __search_url: "http://{{ trivet_address }}:{{ search_http_port }}"

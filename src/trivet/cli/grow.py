@@ -43,8 +43,8 @@ def grow(
 ) -> None:
     """Grow from one node to three, without downtime.
 
-    The new machines need plain Debian and the first node's SSH login. The inventory is updated. The first node's
-    address keeps serving; change your DNS records afterwards.
+    The new machines need plain Debian and the first node's SSH login; at Hetzner, omit all addresses. The inventory is
+    updated. The former address keeps serving; change your DNS records afterwards.
 
     Example: trivet grow shop --node 10.0.0.12 --node 10.0.0.13
     --gateway 10.0.0.21 --gateway 10.0.0.22 --gateway 10.0.0.23
@@ -89,7 +89,10 @@ def _show_report(environment: Environment, output: Output, report: GrowReport) -
     table.add_row("total", f"{report.seconds:.1f}")
     output.print(table)
     if report.aborted:
-        output.print(f"{' and '.join(plan.names)} may hold copies of the shop's data: reinstall or delete the machines")
+        if environment.description.provider != "hetzner":
+            output.print(f"{' and '.join(plan.names)} may hold copies of the shop's data: reinstall or delete them")
         return
-    output.print(f"next: point {', '.join(environment.description.domains)} to {', '.join(plan.addresses)}")
-    output.print(f"then, once the former address gets no requests: trivet node restart {environment.label}")
+    restart = f"trivet node restart {environment.label}"
+    if plan.variables:
+        output.print(f"next: point {', '.join(environment.description.domains)} to {', '.join(plan.addresses)}")
+    output.print(f"then, once the former address gets no requests: {restart}" if plan.variables else f"next: {restart}")

@@ -110,6 +110,9 @@ def init(
             help="Outside production: require a password of visitors. It is read from a prompt, or stdin's first line.",
         ),
     ] = False,
+    one_server: Annotated[
+        bool, typer.Option("--one-server", help="With --provider: start with one server, and grow later.")
+    ] = False,
 ) -> None:
     """Create the inventory of a new environment.
 
@@ -176,9 +179,8 @@ def init(
             "--jump": jump,
         }
         _reject_options(own_machine_options, "cannot be used with --provider")
-        provisioning = ProvisionCommand(
-            folder, ProvisionRequest(location, network, volume_gb, dedicated), output, interactive, plan, yes
-        )
+        wish = ProvisionRequest(location, network, volume_gb, dedicated, one_server)
+        provisioning = ProvisionCommand(folder, wish, output, interactive, plan, yes)
         provisioning.run(from_options, complete_request, lambda request: _read_mail_password(interactive, request))
         return
     provider_options = {
@@ -186,6 +188,7 @@ def init(
         "--network": network,
         "--volume-gb": volume_gb,
         "--dedicated": dedicated,
+        "--one-server": one_server,
         "--plan": plan,
     }
     _reject_options(provider_options, "requires --provider")

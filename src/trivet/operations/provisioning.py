@@ -54,12 +54,14 @@ class ProvisionRequest:
 
     Attributes:
         dedicated: Use only servers with dedicated CPUs.
+        one_server: Start with one server, which ``trivet grow`` can turn into three.
     """
 
     location: str | None = None
     network: str | None = None
     volume_gb: int | None = None
     dedicated: bool = False
+    one_server: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,7 +137,7 @@ class ProviderCatalog:
             balancer_type=usual.BALANCER_TYPE,
             endpoint=self._endpoint,
         )
-        numbers = range(answers.kind.node_count)
+        numbers = range(1 if wish.one_server else answers.kind.node_count)
         missing = Resources(self._cloud, settings).missing(f"{answers.name}-{number + 1}" for number in numbers)
         balancer = settings.address(usual.BALANCER_HOST)
         complete = replace(
@@ -181,6 +183,7 @@ def load_existing_inventory(directory: Path, request: InventoryRequest, options:
         "--kind": (request.kind is not defaults.kind and request.kind.value, environment.branch),
         "--size": (request.size != defaults.size and request.size, environment.size),
         "--domain": (" ".join(host(name.strip()) for name in request.domains), " ".join(environment.domains)),
+        "--one-server": (options.one_server, len(environment.nodes) == 1),
         "--location": (options.location, settings.location),
         "--network": (options.network, str(settings.network)),
         "--volume-gb": (options.volume_gb, settings.volume_gb),

@@ -111,7 +111,7 @@ class Growth(Operation):
         with ExitStack() as stack:
             for step in todo:
                 with context.halting(lambda: list(plan.names)), self._explained(step, context.journal):
-                    if context.lease is lease and step not in (Step.INSTALL, *ABORT_STEPS):
+                    if context.lease is lease and step not in (Step.CREATE, Step.INSTALL, *ABORT_STEPS):
                         shared = stack.enter_context(self._lease(steps.nodes, plan.purpose, take_over=True))
                         context = replace(context, lease=shared, journal=self._share(steps.nodes, journal))
                 with context.halting(lambda: list(plan.names)), self._explained(step, context.journal):

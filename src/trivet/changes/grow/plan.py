@@ -15,6 +15,7 @@ from trivet.changes.rollout.plan import Refusal
 class Step(StrEnum):
     """The steps, in order. The last two are those of an abort."""
 
+    CREATE = "create"
     INSTALL = "install"
     DATABASE = "database"
     SESSIONS = "sessions"
@@ -30,9 +31,10 @@ class Step(StrEnum):
     REVERT = "revert"
 
 
-ABORTABLE_STEPS = (Step.INSTALL, Step.DATABASE, Step.SESSIONS, Step.FILES)
+ABORTABLE_STEPS = (Step.CREATE, Step.INSTALL, Step.DATABASE, Step.SESSIONS, Step.FILES)
 ABORT_STEPS = (Step.DETACH, Step.REVERT)
 STEP_DESCRIPTIONS: Mapping[Step, str] = {
+    Step.CREATE: "create two servers at the provider, which starts their billing",
     Step.INSTALL: "add the nodes to the inventory, install them, and open the firewall to them",
     Step.DATABASE: "copy the database to members without a vote",
     Step.SESSIONS: "attach Redis replicas that cannot be promoted",
@@ -52,7 +54,8 @@ class GrowRequest:
     """The machines to add, and where customers will connect.
 
     Attributes:
-        nodes: Two SSH hosts, each followed by ``=`` and its private IPv4 address if that differs.
+        nodes: Two SSH hosts, each followed by ``=`` and its private IPv4 address if that differs. Empty if the
+            provider is hetzner, which creates the machines.
         gateways: Unused addresses in the nodes' network, so that there are three.
         balancers: The public addresses of a load balancer, instead of gateways.
         balancer_networks: The networks that the load balancer connects from.

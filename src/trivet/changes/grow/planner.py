@@ -10,6 +10,7 @@ from typing import Any
 
 from trivet.changes.grow.inventory import GATEWAYS, with_new_nodes
 from trivet.changes.grow.plan import STEP_DESCRIPTIONS, GrowPlan, GrowRequest, NewNode, Step
+from trivet.changes.grow.rented import is_rented, provisioner
 from trivet.changes.rollout.agents import foreign_agents
 from trivet.changes.rollout.cluster_state import describe_problems
 from trivet.changes.rollout.plan import Refusal, describe_unfinished
@@ -23,7 +24,7 @@ from trivet.model import Environment
 from trivet.model.addresses import check_ingress, parse_machine
 from trivet.model.balancer import ADDRESSES, NETWORKS
 from trivet.node.specs import backup, mesh, rabbitmq
-from trivet.node.specs.gateway import ARP, BALANCER, DIRECT, MODE
+from trivet.node.specs.gateway import ARP, BALANCER, MODE
 from trivet.node.specs.host import NODE_FILE
 
 HELP = "trivet grow --help"
@@ -33,16 +34,21 @@ MAX_REASONS_SHOWN = 4
 def draft_plan(environment: Environment, request: GrowRequest) -> GrowPlan:
     """Return the plan without contacting a machine. Raise InputError if the request is invalid."""
     _check_environment(environment)
+    first = environment.nodes[0]
+    if is_rented(environment):
+        if request.nodes:
+            raise InputError(f"{environment.provider} creates the machines of {environment.name}: omit --node", HELP)
+        request = replace(request, nodes=[str(ipaddress.ip_address(first.address) + offset) for offset in (1, 2)])
     if len(request.nodes) != 2:
         raise InputError(f"--node is required twice, but was given {len(request.nodes)} times", HELP)
-    first = environment.nodes[0]
     user = first.login.partition("@")[0]
     prefix = first.name[:-1] if first.name.endswith("1") else f"{first.name}-"
     nodes = tuple(
         NewNode(f"{prefix}{number}", number, *parse_machine(text, user)) for number, text in enumerate(request.nodes, 2)
     )
     variables = _ingress_variables(environment, request)
-    steps = [step for step in STEP_DESCRIPTIONS if step is not Step.QUEUES or environment.terms[rabbitmq.ENABLED]]
+    optional = {Step.CREATE: is_rented(environment), Step.QUEUES: environment.terms[rabbitmq.ENABLED]}
+    steps = [step for step in STEP_DESCRIPTIONS if optional.get(step, True)]
     former = {name: environment.variables.get(name) for name in variables}
     has_backup = environment.terms[backup.ENABLED] and not request.skip_backup
     plan = GrowPlan(environment.name, nodes, variables, former, (), tuple(steps), has_backup)
@@ -55,9 +61,14 @@ def check_machines(nodes: Nodes, plan: GrowPlan) -> GrowPlan:
     environment = nodes.environment
     check_secrets(environment)
     grown = with_new_nodes(environment, plan)
+    refusals = [*first_node_refusals(nodes)]
+    if is_rented(environment):
+        provisioner(grown).check_servers()
+        before, after = provisioner(environment).price(), provisioner(grown).price()
+        cost = f"the price per month rises from {before.gross} to {after.gross} {after.currency}, with VAT"
+        return replace(plan, refusals=tuple(refusals), warnings=(*plan.warnings, cost))
     new_gateways = tuple(address for address in grown.gateways if address not in environment.gateways)
     new = nodes.of(replace(grown, nodes=grown.nodes[1:], gateways=new_gateways))
-    refusals = [*first_node_refusals(nodes)]
     for result in new.run_on(new.environment.nodes, ["test", "-e", str(NODE_FILE.default)], timeout=15):
         if result.code == 0:
             refusals.append(
@@ -124,9 +135,9 @@ def _ingress_variables(environment: Environment, request: GrowRequest) -> dict[s
 def _warnings(environment: Environment, grown: Environment, plan: GrowPlan) -> Iterator[str]:
     if not plan.backup:
         yield "no backup is created first"
-    if environment.terms[MODE] != DIRECT:
+    if environment.terms[MODE] == ARP:
         yield f"searches fail while the search engine of {environment.nodes[0].name} restarts, once"
-    if grown.balancer and environment.provider != "hetzner":
+    if grown.balancer and not is_rented(environment):
         yield "the load balancer must already list all three nodes: docs/how-to/balancer.md"
     if not environment.terms[mesh.ENABLED] and any(
         ipaddress.ip_address(node.address).is_global for node in grown.nodes

@@ -5,9 +5,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Sequence
+from functools import partial
+from typing import TYPE_CHECKING
 
 from trivet.changes.grow import inventory
 from trivet.changes.grow.plan import GrowPlan, Step
+from trivet.changes.grow.rented import is_rented, provisioner
 from trivet.changes.run.remote import log_roles
 from trivet.changes.scaling.steps import ScalingSteps
 from trivet.errors import ChangeHalted, RemoteError
@@ -18,6 +21,9 @@ from trivet.node.common.wait import attempts
 from trivet.node.specs import files, redis
 from trivet.node.specs.host import GROWING_FILE
 from trivet.node.specs.web import NGINX_PORT
+
+if TYPE_CHECKING:
+    from trivet.machines.providers.hetzner.provisioning import HetznerProvisioner
 
 COPY_SECONDS = 24 * 3600.0
 """The limit for copying the database or the files."""
@@ -50,6 +56,7 @@ class GrowSteps:
 
     def apply(self, step: Step) -> None:
         special = {
+            Step.CREATE: self._create,
             Step.INSTALL: self._install,
             Step.FILES: self._copy_files,
             Step.RELEASES: self._start_application,
@@ -60,9 +67,19 @@ class GrowSteps:
         }
         special.get(step, lambda: self._playbook(f"grow/{step}.yml"))()
 
-    def _install(self) -> None:
+    def _add_to_inventory(self) -> None:
         self._run([self._first], "touch", MARKER)
         self.nodes = self.nodes.of(inventory.add_nodes(self.nodes.environment, self._plan))
+
+    def _provisioner(self) -> HetznerProvisioner:
+        return provisioner(self.nodes.environment, partial(self._log, self.nodes.environment.provider))
+
+    def _create(self) -> None:
+        self._add_to_inventory()
+        self._provisioner().create_servers()
+
+    def _install(self) -> None:
+        self._add_to_inventory()
         self._playbook("grow/install.yml")
         self._run(self._new, "touch", MARKER)
 
@@ -107,6 +124,8 @@ class GrowSteps:
 
     def _converge(self) -> None:
         self._playbook("site.yml")
+        if is_rented(self.nodes.environment):
+            self._provisioner().admit_servers()
         self._run(self.nodes.environment.nodes, "rm", "-f", MARKER)
 
     def _check_health(self) -> None:
@@ -115,6 +134,10 @@ class GrowSteps:
     def _detach(self) -> None:
         """Make the first node independent of the new ones, and stop those. They may be unreachable."""
         self._remove_bricks()
+        if is_rented(self.nodes.environment):
+            for node in self._new:
+                self._provisioner().remove_server(node)
+            return
         for result in self.nodes.run_on(self._new, ["sh", "-c", STOP_SERVICES], timeout=600):
             if result.code != 0:
                 self._log(result.node, f"its services were not stopped: {result.error or result.reason}")

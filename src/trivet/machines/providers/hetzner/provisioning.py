@@ -11,7 +11,7 @@ from trivet.machines.providers.hetzner.settings import BALANCER_HOST
 from trivet.machines.providers.price import Price
 from trivet.machines.providers.progress import ProgressCallback
 from trivet.model.balancer import ADDRESSES
-from trivet.model.environment import Environment
+from trivet.model.environment import Environment, Node
 
 
 class HetznerProvisioner:
@@ -46,14 +46,36 @@ class HetznerProvisioner:
         self.missing()
         provider = self._provider
         self._save_balancer_address(provider.balancer.ensure(provider.shared_resources.network()))
-        new = [node for node in self._environment.nodes if not provider.folder.has_node(node.name)]
+        self.create_servers()
+        self.admit_servers()
+
+    def check_servers(self) -> None:
+        """Raise a TrivetError if :meth:`create_servers` could not create a server. Change nothing."""
+        for node in self._new_nodes():
+            self._provider.check_create(node.name, self._environment.size, node.address)
+
+    def create_servers(self) -> None:
+        """Create and set up the servers of the nodes that have none yet."""
+        provider, new = self._provider, self._new_nodes()
         # Start all servers first, so that they boot in parallel.
         for node in new:
             provider.provision_server(node.name, self._environment.size, node.address)
+        for node in new:
+            provider.prepare_server(node.name)
+
+    def _new_nodes(self) -> list[Node]:
+        return [node for node in self._environment.nodes if not self._provider.folder.has_node(node.name)]
+
+    def admit_servers(self) -> None:
+        """Add every node to the load balancer."""
         for node in self._environment.nodes:
-            if node in new:
-                provider.prepare_server(node.name)
-            provider.admit(node)
+            self._provider.admit(node)
+
+    def remove_server(self, node: Node) -> None:
+        """Delete a service node's server, volume and public address."""
+        self._provider.delete(node)
+        self._provider.folder.remove_node(node.name)
+        delete_resource(self._provider.resources, Kind.ADDRESS, node.name)
 
     def wait_until_serving(self) -> None:
         """Wait until the load balancer sends traffic to every node."""
