@@ -45,6 +45,7 @@ from trivet.node.specs.debian import RELEASES
 # On a busy machine, collecting facts can time out briefly.
 SETTLE_SECONDS = 90.0
 POLL_SECONDS = 2.0
+SERVING_CHECKS = 3
 MAX_REASONS_SHOWN = 4
 
 
@@ -364,8 +365,12 @@ class Engine:
 
     def _check_others_serve(self, name: str, blockers: Callable[[ClusterState], list[str]]) -> None:
         """Halt if taking this node out would leave fewer than two nodes in service."""
-        reasons = blockers(wait_until_settled(self._cluster, enough=lambda state: not blockers(state)))
-        if reasons:
+        # One slow response must not halt a rollout whose node is already drained.
+        for _ in range(SERVING_CHECKS):
+            reasons = blockers(wait_until_settled(self._cluster, enough=lambda state: not blockers(state)))
+            if not reasons:
+                break
+        else:
             raise ChangeHalted(
                 f"cannot continue with {name} while another node is out of service: {'; '.join(reasons)}",
                 f"trivet status {self._environment.label}",
