@@ -432,6 +432,12 @@ def test_firewall_opens_only_the_ports_of_the_specs(production: Environment) -> 
     assert "type filter hook input priority filter; policy drop;" in lines
     assert "type filter hook forward priority filter; policy drop;" in lines
     assert "elements = { 192.0.2.11, 192.0.2.12, 192.0.2.13 }" in lines
+    assert [line.partition(" comment ")[0] for line in lines if "trivet-build" in line] == [
+        'iifname "trivet-build" meta l4proto { tcp, udp } th dport 53 accept',
+        'iifname "trivet-build" accept',
+        'oifname "trivet-build" ct state established,related accept',
+    ]
+    lines = [line for line in lines if "trivet-build" not in line]
     opened = [re.search(r"(.*?)\b(tcp|udp) dport (\{[^}]*\}|\d+) accept$", line) for line in lines]
     rules = [(match[1].strip(), match[2], ports(match[3])) for match in opened if match]
     assert rules == [
@@ -716,6 +722,14 @@ def test_search_of_one_node(integration: Environment) -> None:
     assert not [name for name in settings if "initial" in name or "seed" in name]
 
 
+def test_search_of_a_direct_node_accepts_members_without_a_restart(integration: Environment) -> None:
+    direct = {"trivet_gateway_mode": "direct", "trivet_gateway_addresses": []}
+    settings = search(integration, **direct)
+    assert "discovery.type" not in settings and len(settings["discovery.seed_hosts"]) == 1
+    assert settings["gateway.expected_data_nodes"] == settings["gateway.recover_after_data_nodes"] == 1
+    assert int(integration.value("search", integration.nodes[0], "__search_copies", **direct)) == 0
+
+
 def test_search_without_its_kernel_limit_uses_no_mmap(production: Environment) -> None:
     assert search(production)["node.store.allow_mmap"] is True
     seen = {"stdout": "map_count 65530", "stdout_lines": ["map_count 65530"]}
@@ -866,6 +880,7 @@ def test_a_web_node_is_open_to_the_nodes_only(scaled_out: Environment) -> None:
     ]
     lines = scaled_out.written("base", "production-serving")["/etc/nftables.conf"].lines
     assert not any("112" in line for line in lines), "no VRRP"
+    assert not any("trivet-build" in line for line in lines)
 
 
 def test_an_environment_without_web_nodes_names_none(production: Environment) -> None:

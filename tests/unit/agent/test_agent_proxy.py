@@ -129,6 +129,37 @@ def test_saves_state_only_for_servers_with_an_unchanged_address() -> None:
     assert [line.split()[:7] for line in kept[2:]] == [["3", "web", "1", "one", "10.0.0.1", "0", "8080"]]
 
 
+GROWN = """
+backend web
+  server one 10.0.0.1:8080
+  server two 10.0.0.2:8080
+backend redis_session_primary
+  server one 10.0.0.1:6380
+  server two 10.0.0.2:6380
+  server three 10.0.0.3:6380
+  server hold 127.0.0.1:6399 backup no-check
+backend redis_cache_primary
+  server one 10.0.0.1:6390
+"""
+STATE_OF_ONE = """1
+# be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_check_result srv_check_health srv_port \
+srv_check_port srv_check_addr srv_agent_addr srv_agent_port
+3 web 1 one 10.0.0.1 2 0 3 3 8080 0 - - 0
+4 redis_session_primary 1 one 10.0.0.1 2 0 3 3 6380 0 - - 0
+4 redis_session_primary 2 hold 127.0.0.1 2 0 0 0 6399 0 - - 0
+"""
+
+
+def test_new_redis_servers_start_as_down() -> None:
+    # Other new servers, and those of a new backend, start as up.
+    saved = filter_server_state(STATE_OF_ONE, configured_endpoints(GROWN))
+    assert saved.removeprefix(STATE_OF_ONE).splitlines() == [
+        "4 redis_session_primary 2 two 10.0.0.2 0 0 2 0 6380 0 - - 0",
+        "4 redis_session_primary 3 three 10.0.0.3 0 0 2 0 6380 0 - - 0",
+    ]
+    assert filter_server_state(saved, configured_endpoints(GROWN)) == saved
+
+
 @pytest.fixture(autouse=True)
 def former(monkeypatch: pytest.MonkeyPatch) -> list[Runtime]:
     """HAProxy's old workers. Empty unless a test adds some."""

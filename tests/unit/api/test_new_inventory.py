@@ -74,6 +74,12 @@ def test_user_variables_override_shared_ones(folder: Path) -> None:
     assert load_environment("shop").variables["trivet_admin_networks"] == ["198.51.100.0/24"]
 
 
+def test_production_on_one_server_uses_its_own_address(folder: Path) -> None:
+    found = new_inventory(folder, replace(THREE, nodes=["a.example=10.0.0.11"], gateways=[]))
+    assert (found.gateways, found.public_addresses, found.lacks_redundancy) == ((), ("a.example",), True)
+    assert found.variables["files_brick_on_root_filesystem"] is True
+
+
 def test_integration_has_one_node_and_can_run_the_demo(folder: Path) -> None:
     one = replace(THREE, kind=EnvironmentKind.INTEGRATION, nodes=["10.0.0.11"], gateways=["10.0.0.21"], shop=Shop.DEMO)
     assert new_inventory(folder, one).probe_contract == "demo"
@@ -83,7 +89,10 @@ def test_integration_has_one_node_and_can_run_the_demo(folder: Path) -> None:
     ("wrong", "message"),
     [
         ({"name": "my_shop"}, "no underscore|letters, digits and hyphens"),
-        ({"nodes": ["10.0.0.11"]}, "production requires 3 nodes, but 1 were given"),
+        ({"nodes": ["10.0.0.11", "10.0.0.12"]}, "production requires 1 or 3 nodes, but 2 were given"),
+        ({"nodes": ["10.0.0.11"]}, "production requires 1 gateway address or none, but 3 were given"),
+        ({"gateways": []}, "production requires 3 gateway addresses, but 0 were given"),
+        ({"kind": EnvironmentKind.INTEGRATION}, "integration requires 1 node, but 3 were given"),
         (
             {"nodes": ["node-1.example", "10.0.0.12", "10.0.0.13"]},
             "address of node-1.example is unknown",

@@ -333,6 +333,37 @@ def test_mismatched_bricks_fail(folder: Path) -> None:
     assert result["failed"] and "a converge does not" in result["msg"]
 
 
+ONE_BRICK = VOLUME.format(timeout=5).replace("<brick><name>192.0.2.12:/srv/brick</name></brick>", "")
+GROWN = {**WANTED, "nodes": ["192.0.2.11", "192.0.2.12", "192.0.2.13"], "add_bricks": True, "force": True}
+
+
+def test_bricks_are_added_together_and_only_on_request(folder: Path) -> None:
+    gluster(folder, PEERS + PEERS.replace(".12", ".13"), ONE_BRICK)
+    assert "a converge does not" in act("gluster_cluster", **{**GROWN, "add_bricks": False})["msg"]
+    assert not (folder / "changes").exists()
+    assert act("gluster_cluster", **GROWN)["actions"][-1:] == [
+        "volume add-brick shared replica 3 192.0.2.12:/srv/brick 192.0.2.13:/srv/brick force"
+    ]
+
+
+def test_bricks_are_not_added_twice(folder: Path) -> None:
+    gluster(folder, PEERS, VOLUME.format(timeout=5))
+    result = act("gluster_cluster", **WANTED, add_bricks=True)
+    assert (result["actions"], result.get("failed")) == ([], None)
+
+
+def test_bricks_are_not_added_while_a_peer_is_disconnected(folder: Path) -> None:
+    gluster(folder, PEERS + PEERS.replace(".12", ".13").replace("connected>1", "connected>0"), ONE_BRICK)
+    result = act("gluster_cluster", **GROWN, timeout_seconds=0)
+    assert result["msg"].endswith("members of the cluster: 192.0.2.13") and result["actions"] == []
+
+
+def test_bricks_are_not_added_to_the_brick_of_another_node(folder: Path) -> None:
+    gluster(folder, PEERS + PEERS.replace(".12", ".13"), ONE_BRICK.replace(".11:", ".12:"))
+    result = act("gluster_cluster", **GROWN)
+    assert result["failed"] and result["actions"] == []
+
+
 def test_check_mode_plans_a_new_cluster_without_gluster_installed(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:

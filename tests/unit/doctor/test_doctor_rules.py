@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 
 from trivet.errors import InputError
-from trivet.machines.doctor import Examination, raise_on_blocking_problems
+from trivet.machines.doctor import Examination, gateway, raise_on_blocking_problems
 from trivet.machines.doctor.collect import check_relay
 from trivet.machines.doctor.examine import COLLECT_SCRIPT
 from trivet.machines.doctor.facts import DiskSpace, Listener, Machine
@@ -277,3 +277,21 @@ def test_recommends_a_mode_only_if_the_clients_agree(
 ) -> None:
     fit = evaluate_results(Site(ENVIRONMENT), "10.0.0.21 on shop-2", {"shop-3": there, "this machine": here})
     assert (fit.mode, [problem.stops for problem in fit.problems]) == (mode, stops)
+
+
+DIRECT = replace(ENVIRONMENT, nodes=NODES[:1], gateways=(), terms=terms_of({"trivet_gateway_mode": "direct"}))
+
+
+@pytest.mark.parametrize(
+    ("is_set_up", "is_reachable", "mode"), [(False, False, "direct"), (True, True, "direct"), (True, False, None)]
+)
+def test_direct_node_needs_only_its_own_address(
+    is_set_up: bool, is_reachable: bool, mode: str | None, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(gateway, "_is_reachable", lambda address: is_reachable and address == "10.0.0.11")
+    site = Site(DIRECT, {"shop-1": machine(NODES[0], is_set_up=is_set_up)})
+    assert find_problems(site, RULES) == []
+    recommendation = gateway.recommend_gateway_mode(None, site)
+    assert recommendation.mode == mode
+    advice = [(item.next_command.rpartition(", ")[2], item.stops) for item in recommendation.problems]
+    assert advice == ([] if mode else [("check the provider's firewall", False)])

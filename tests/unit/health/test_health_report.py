@@ -449,10 +449,19 @@ def test_pending_reload_is_reported_with_its_time_and_command() -> None:
     ]
 
 
-def test_single_node_is_advised_to_reboot_instead_of_a_rollout() -> None:
+def test_single_node_is_advised_to_restart_with_downtime() -> None:
     pending = (Pending(service="mariadb", kind="restart"),)
     (note,) = assess_with(healthy(1), {"node-1.host.pending": pending}, 1).notes
-    assert note.reason == "mariadb is waiting for a reboot (with downtime)" and note.next_command.endswith(" reboot")
+    assert note.reason == "mariadb is waiting for a restart (with downtime)"
+    assert note.next_command == "trivet node restart test"
+
+
+def test_missing_redundancy_is_only_a_note() -> None:
+    facts = change(change(healthy(1), "node-1.gateway.held", ()), "node-1.gateway.keepalived", "inactive")
+    report = assess(expectation(1, gateways=(), lacks_redundancy=True), facts)
+    assert report.state is HEALTHY
+    (note,) = report.notes
+    assert note.reason.startswith("no redundancy") and note.next_command == "trivet grow --help"
 
 
 def test_outdated_haproxy_is_reported_without_a_marker() -> None:

@@ -55,8 +55,8 @@ def test_reserves_the_balancer_ports_in_balancer_mode() -> None:
     [
         ({"trivet_gateway_mode": "provider"}, "trivet_gateway_mode is 'provider', which is not supported yet"),
         ({"trivet_gateway_mode": "fixed"}, "trivet_gateway_mode is 'fixed', which is not supported yet"),
-        ({"trivet_gateway_mode": "Balancer"}, "trivet_gateway_mode is 'Balancer'; it must be arp or balancer"),
-        ({"trivet_gateway_mode": None}, "trivet_gateway_mode is None; it must be arp or balancer"),
+        ({"trivet_gateway_mode": "Balancer"}, "trivet_gateway_mode is 'Balancer'; it must be arp, balancer or direct"),
+        ({"trivet_gateway_mode": None}, "trivet_gateway_mode is None; it must be arp, balancer or direct"),
         ({"trivet_gateway_mode": ["arp"]}, "trivet_gateway_mode is ['arp']"),
         ({"trivet_gateway_mode": "arp"}, "trivet_balancer_addresses is set, but trivet_gateway_mode is arp"),
         ({"trivet_gateway_addresses": ["192.0.2.21"]}, "trivet_gateway_addresses is set"),

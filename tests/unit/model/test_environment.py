@@ -9,10 +9,12 @@ from typing import Any
 import pytest
 
 from trivet.errors import InputError
+from trivet.machines.remote.observe import desired_state
 from trivet.model import Environment
 from trivet.model.application import Application
 from trivet.node.specs import database
-from trivet.node.specs.service_spec import SettingValues
+from trivet.node.specs.registry import for_roles, open_ports
+from trivet.node.specs.service_spec import Peer, SettingValues
 
 
 def listing(count: int = 3, **overrides: Any) -> dict[str, Any]:
@@ -237,3 +239,33 @@ def test_an_edge_needs_its_own_machine() -> None:
     for name in ("far", "node-2"):
         with pytest.raises(InputError, match=f"{name} in trivet_edge shares a machine with node-2"):
             environment({**data, "trivet_edge": {"hosts": [name]}})
+
+
+DIRECT = {"trivet_gateway_mode": "direct", "trivet_gateway_addresses": []}
+
+
+def test_customers_connect_to_the_ssh_host_of_a_direct_node() -> None:
+    found = environment(listing(1, **DIRECT, trivet_address="10.0.0.11"))
+    assert (found.gateways, found.balancer, found.public_addresses) == ((), None, ("192.0.2.11",))
+    assert "keepalived" not in for_roles(found.terms)["units"]
+    assert open_ports(found.terms, Peer.PUBLIC) == ["80", "443"] and open_ports(found.terms, Peer.BALANCER) == []
+
+
+@pytest.mark.parametrize(
+    ("count", "variables", "message"),
+    [
+        (3, {}, "direct, which is for one node, but trivet_nodes has 3"),
+        (1, {"trivet_gateway_addresses": ["192.0.2.21"]}, "trivet_gateway_addresses is set, but .* is direct"),
+        (1, {"trivet_balancer_addresses": ["203.0.113.5"]}, "trivet_balancer_addresses is set, but .* is direct"),
+    ],
+)
+def test_direct_mode_has_one_node_and_no_other_address(count: int, variables: dict[str, Any], message: str) -> None:
+    with pytest.raises(InputError, match=message):
+        environment(listing(count, **{**DIRECT, **variables}))
+
+
+@pytest.mark.parametrize(
+    ("count", "branch", "expected"), [(1, "production", True), (3, "production", False), (1, "staging", False)]
+)
+def test_only_production_on_one_node_lacks_redundancy(count: int, branch: str, expected: bool) -> None:
+    assert desired_state(environment(listing(count, trivet_branch=branch))).lacks_redundancy is expected
