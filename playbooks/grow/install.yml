@@ -43,6 +43,15 @@
       loop_control:
         loop_var: grow_role
 
+    # Otherwise a reboot would start them without their configuration. Their roles enable them again.
+    - name: Disable the services at boot
+      trivet.commerce.command:
+        script: |
+          for unit in glusterd haproxy mariadb nginx rabbitmq-server varnish varnishncsa; do
+            test "$(systemctl is-enabled $unit.service 2>/dev/null)" != enabled || systemctl disable --now $unit.service || exit
+          done
+      changed_when: true
+
 - name: Let the new nodes reach the first
   hosts: trivet_nodes[0]
   become: true

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Starts the application on the new nodes, which get no requests yet.
 
-- name: Make the first node's agent and page cache know the new nodes
+- name: Update the first node's lists of members
   hosts: trivet_nodes[0]
   become: true
   gather_facts: false
@@ -12,10 +12,10 @@
       trivet.commerce.node_facts:
         packages: true
 
-    - name: Update the agent and the page cache
+    - name: Update the agent, the page cache and nginx
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ grow_role }}"
-      loop: [agent, cache]
+      loop: [agent, cache, nginx]
       loop_control:
         loop_var: grow_role
 

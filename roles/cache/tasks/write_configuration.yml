@@ -36,4 +36,4 @@
   trivet.commerce.reload:
     services:
       - {name: varnish, timeout_seconds: 90}
-      - {name: trivet-purge, verb: restart, files: ["{{ lookup('trivet.commerce.contract', 'agent_archive') }}"]}
+      - {name: trivet-purge, verb: restart, files: "{{ query('trivet.commerce.contract', 'agent_archive', 'node_file') }}"}

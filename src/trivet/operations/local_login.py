@@ -30,7 +30,10 @@ def allow_local_login(environment: Environment) -> bool:
         run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(key)])
     # The SSH host may be another address of this machine, or one that a NAT gateway maps to it.
     sources = ",".join(dict.fromkeys([node.address, node.ssh_host]))
-    _add_line(SSH_DIRECTORY / "authorized_keys", f'from="{sources}" {_public_key(key.with_suffix(".pub"))} trivet')
+    public = key.with_suffix(".pub")
+    if not public.exists():
+        _add_line(public, run(["ssh-keygen", "-y", "-P", "", "-f", str(key)]).strip())
+    _add_line(SSH_DIRECTORY / "authorized_keys", f'from="{sources}" {_public_key(public)} trivet')
     port = int(node.variables.get("ansible_port") or 22)
     host = node.ssh_host if port == 22 else f"[{node.ssh_host}]:{port}"
     for path in sorted(HOST_KEYS.glob("ssh_host_*_key.pub")):

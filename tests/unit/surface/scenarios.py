@@ -528,6 +528,26 @@ def become_grid_machine(root):
 
 
 @section
+def growth(trivet, programs, server):
+    write_inventory("small", programs.root, trivet_environment="test", trivet_gateway_addresses=GATEWAYS[:1])
+    shutil.copy("test/group_vars/all/secrets.yml", "small/group_vars/all")
+    hosts = {"node-1": {"ansible_host": NODES["node-1"], "trivet_node_id": 1}}
+    write("small/hosts.yml", {"all": {"children": {"trivet_nodes": {"hosts": hosts}}}})
+    path = Path("small/group_vars/all/environment.yml")
+    write(path, "".join(f"{key}: {json.dumps(value)}\n" for key, value in json.loads(path.read_text()).items()))
+    options = "--node 10.0.0.12 --node 10.0.0.13 --gateway 10.0.0.102 --gateway 10.0.0.103"
+    with (
+        patch("trivet.changes.grow.planner.first_node_refusals", return_value=[]),
+        patch("trivet.changes.grow.engine.first_node_refusals", return_value=[]),
+        replying(programs, r"^test -e .*node\.json", Reply(code=1)),
+        replying(programs, "files heal", {"pending": 0}),
+        replying(programs, "wc -c", "1\n"),
+    ):
+        trivet("grow small {options} --plan --json", options=options)
+        trivet("grow small {options} --yes --json", options=options)
+
+
+@section
 def branches(trivet, programs, server):
     root = programs.root
     become_grid_machine(root)

@@ -22,6 +22,7 @@ GATEWAYS = "trivet_gateway_addresses"
 NODES_FILE = "trivet-nodes.yml"
 """Ansible reads the files in alphabetical order, and the first node must stay first."""
 SETTINGS_FILE = "group_vars/all/environment.yml"
+LOGIN_VARIABLES = ("ansible_user", "ansible_port", "ansible_ssh_private_key_file", "ansible_ssh_common_args")
 HEADER = "---\n# The nodes that `trivet grow` added. Keep this file with the inventory.\n"
 
 
@@ -40,9 +41,28 @@ def first_node_only(environment: Environment) -> Environment:
 
 def add_nodes(environment: Environment, plan: GrowPlan) -> Environment:
     """Write the nodes and the variables, or nothing if other files would override them. Idempotent."""
-    hosts = {node.name: _host_variables(node) for node in plan.nodes}
-    text = HEADER + yaml.safe_dump({"all": {"children": {SERVICE_GROUP: {"hosts": hosts}}}})
-    return _write(environment, text, plan.variables, plan.names)
+
+    def write(login: Mapping[str, Any]) -> Environment:
+        hosts = {node.name: {**_host_variables(node), **login} for node in plan.nodes}
+        text = HEADER + yaml.safe_dump({"all": {"children": {SERVICE_GROUP: {"hosts": hosts}}}})
+        return _write(environment, text, plan.variables, plan.names)
+
+    grown = write({})
+    # The plan checked the first node's login, which may be set for that host alone.
+    first, second = (node.variables for node in grown.nodes[:2])
+    login = {name: first[name] for name in LOGIN_VARIABLES if name in first and first[name] != second.get(name)}
+    return write(login) if login else grown
+
+
+def check_editable(environment: Environment, variables: Mapping[str, Any]) -> None:
+    """Raise InputError unless the variables can be written to the settings file."""
+    path = environment.inventory / SETTINGS_FILE
+    try:
+        yaml.compose(with_variables(_read(path), variables))
+    except (InputError, OSError, UnicodeError, yaml.YAMLError) as error:
+        raise InputError(
+            f"cannot edit {path}: it must be unencrypted YAML with one variable per line", "rename that file"
+        ) from error
 
 
 def remove_nodes(environment: Environment, plan: GrowPlan) -> Environment:
@@ -72,7 +92,7 @@ def _write(environment: Environment, nodes: str, variables: Mapping[str, Any], n
 
 
 def _read(path: Path) -> str:
-    return path.read_text(encoding="utf-8") if path.exists() else ""
+    return path.read_bytes().decode() if path.exists() else ""
 
 
 def _store(texts: Mapping[Path, str]) -> None:
@@ -87,6 +107,7 @@ def _store(texts: Mapping[Path, str]) -> None:
 
 def with_variables(text: str, variables: Mapping[str, Any]) -> str:
     """Set top-level keys in a YAML document, or remove those whose value is None. All other text is kept."""
+    newline = "\r\n" if "\r\n" in text else "\n"
     for name, value in variables.items():
         document = yaml.compose(text)
         if document is not None and document.value and not isinstance(document, yaml.MappingNode):
@@ -94,7 +115,7 @@ def with_variables(text: str, variables: Mapping[str, Any]) -> str:
         line = "" if value is None else f"{name}: {json.dumps(value)}"
         key, node = next((pair for pair in (document.value if document else ()) if pair[0].value == name), (None, None))
         if key is None or node is None:
-            text += ("\n" if text and not text.endswith("\n") else "") + f"{line}\n" * bool(line)
+            text += (newline if text and not text.endswith("\n") else "") + f"{line}{newline}" * bool(line)
             continue
         # A block sequence ends where the next key begins, after any comments.
         last = node.value[-1] if isinstance(node, yaml.SequenceNode) and not node.flow_style else node

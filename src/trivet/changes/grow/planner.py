@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from trivet.changes.grow.inventory import GATEWAYS, with_new_nodes
+from trivet.changes.grow.inventory import GATEWAYS, check_editable, with_new_nodes
 from trivet.changes.grow.plan import STEP_DESCRIPTIONS, GrowPlan, GrowRequest, NewNode, Step
 from trivet.changes.grow.rented import is_rented, provisioner
 from trivet.changes.rollout.agents import foreign_agents
@@ -20,6 +20,7 @@ from trivet.errors import InputError
 from trivet.machines.ansible.secrets import check_secrets
 from trivet.machines.doctor import examine
 from trivet.machines.remote import Nodes, observe
+from trivet.machines.remote.local import is_this_machine
 from trivet.model import Environment
 from trivet.model.addresses import check_ingress, parse_machine
 from trivet.model.balancer import ADDRESSES, NETWORKS
@@ -42,11 +43,17 @@ def draft_plan(environment: Environment, request: GrowRequest) -> GrowPlan:
     if len(request.nodes) != 2:
         raise InputError(f"--node is required twice, but was given {len(request.nodes)} times", HELP)
     user = first.login.partition("@")[0]
-    prefix = first.name[:-1] if first.name.endswith("1") else f"{first.name}-"
+    short, dot, domain = first.name.partition(".")
+    # The names must sort after the first, like the bricks.
+    prefix = short[:-1] if short.endswith("1") else f"{short}{'x' if dot else '-'}"
     nodes = tuple(
-        NewNode(f"{prefix}{number}", number, *parse_machine(text, user)) for number, text in enumerate(request.nodes, 2)
+        NewNode(f"{prefix}{number}{dot}{domain}", number, *parse_machine(text, user))
+        for number, text in enumerate(request.nodes, 2)
     )
+    if environment.terms[mesh.ENABLED] and is_this_machine(first) and any(node.host == node.address for node in nodes):
+        raise InputError("a new node's mesh would block SSH from this node's private address: use HOST=PRIVATE", HELP)
     variables = _ingress_variables(environment, request)
+    check_editable(environment, variables)
     optional = {Step.CREATE: is_rented(environment), Step.QUEUES: environment.terms[rabbitmq.ENABLED]}
     steps = [step for step in STEP_DESCRIPTIONS if optional.get(step, True)]
     former = {name: environment.variables.get(name) for name in variables}

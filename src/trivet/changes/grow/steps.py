@@ -84,8 +84,11 @@ class GrowSteps:
         self._run(self._new, "touch", MARKER)
 
     def _copy_files(self) -> None:
+        """With a quorum, a file that only the first brick has would be unavailable. Only that node has a mount yet."""
+        self._gluster("volume", "set", self._volume, "cluster.quorum-type", "none")
         self._playbook("grow/files.yml")
         self._wait(self._missing_files, COPY_SECONDS, "the shared files")
+        self._gluster("volume", "set", self._volume, "cluster.quorum-type", "auto")
 
     def _missing_files(self) -> str:
         """Heal, and then count: no pending heal alone would also describe a brick that was never marked as empty."""

@@ -121,7 +121,9 @@ class Planner:
                 f"trivet rollout status {label}; then resume or abort, or roll a resize back",
             )
         for item in history:
-            if item["state"] in OPEN_STATES and item["change"].get("kind") == GROW and change.kind is not Kind.REPLACE:
+            # A replacement joins with a vote, which is safe only once the growth has given the votes.
+            is_safe = change.kind is Kind.REPLACE and "votes" in item.get("seconds", ())
+            if item["state"] in OPEN_STATES and item["change"].get("kind") == GROW and not is_safe:
                 yield Refusal(describe_unfinished(item), item["change"]["command"])
         if view.strangers:
             yield Refusal(

@@ -3,19 +3,23 @@
 
 from __future__ import annotations
 
+import time
 from dataclasses import replace
 
 from trivet.changes.rollout.change import Kind, Step
-from trivet.changes.rollout.cluster_state import node_problems
+from trivet.changes.rollout.cluster_state import describe_problems
 from trivet.changes.rollout.plan import Plan, PlannedNode
 from trivet.changes.rollout.service_hooks import DRAIN_EXPIRES_SECONDS
 from trivet.changes.rollout.steps import POLL_SECONDS, SETTLE_SECONDS, NodeSteps, Timeouts
+from trivet.changes.run.lease import LEASE_SECONDS, RENEW_SECONDS
 from trivet.errors import ChangeHalted
 from trivet.machines.remote.local import is_this_machine
-from trivet.node.common.wait import attempts
+from trivet.node.common.wait import attempts, wait_until
 from trivet.node.health.findings import State
+from trivet.node.services.web.rules import PROXIED_ROUTE
 
 REBOOT_SECONDS = 900.0
+IDLE_POLL_SECONDS = 0.2
 BOOT_ID = ("cat", "/proc/sys/kernel/random/boot_id")
 WITHOUT_OUTAGE = (Step.HAND_OVER, Step.SOAK)
 DESCRIPTIONS = {
@@ -58,8 +62,12 @@ class SingleNodeSteps(NodeSteps):
         self._keep_drained()
         for hooks in self._hooks_of(["backup"]):
             hooks.drain(self._context)
-        responses = self._context.every_agent(*self._wait_command("--idle-in", ["web"]), timeout=SETTLE_SECONDS + 15)
-        self._check_all_done(responses, "the requests in flight to finish")
+        if not wait_until(self._is_idle, SETTLE_SECONDS, IDLE_POLL_SECONDS):
+            raise ChangeHalted(f"timed out after {SETTLE_SECONDS:.0f} s waiting for the requests in flight to finish")
+
+    def _is_idle(self) -> bool:
+        servers = self._context.agent("proxy", "states")["servers"]
+        return not any(item["state"] == "UP" or item["sessions"] for item in servers if item["backend"] == "web")
 
     def _keep_drained(self) -> None:
         self._nodes.agent(self._node, "drain", "web", "--owner", self._owner, "--expires", str(DRAIN_EXPIRES_SECONDS))
@@ -73,10 +81,13 @@ class SingleNodeSteps(NodeSteps):
             return
         before = self._nodes.run(self._node, BOOT_ID)
         self._log("rebooting")
+        began = time.monotonic()
         self._nodes.run(self._node, ["systemctl", "reboot"])
         for _ in attempts(REBOOT_SECONDS, POLL_SECONDS):
             self._nodes.disconnect(self._node)
             if (after := self._nodes.run(self._node, BOOT_ID)).code == 0 and after.output != before.output:
+                # The lease could not be renewed during the reboot, and the next step checks it.
+                time.sleep(RENEW_SECONDS + POLL_SECONDS if time.monotonic() - began > LEASE_SECONDS / 2 else 0)
                 return
         raise ChangeHalted(f"{self._node.name} is not back {REBOOT_SECONDS:.0f} s after its reboot")
 
@@ -90,10 +101,15 @@ class SingleNodeSteps(NodeSteps):
         timeouts = Timeouts(self._context)
         for _ in attempts(float("inf"), POLL_SECONDS):
             self._keep_drained()
-            report = self._health_report()
-            if not (problems := node_problems(report, self._node.name)):
+            # HAProxy answers 503 for as long as its only web server is drained.
+            findings = [
+                item
+                for item in self._health_report().findings
+                if item.node == self._node.name and not item.by_drain and PROXIED_ROUTE not in item.reason
+            ]
+            if not (problems := describe_problems(findings)):
                 return
-            broken = any(item.state is State.BROKEN or item.softened for item in report.findings)
+            broken = any(item.state is State.BROKEN or item.softened for item in findings)
             timeouts.record_failure(problems[0], broken, f"{self._node.name} is not healthy")
 
     def bring_back(self) -> None:

@@ -13,6 +13,7 @@ from trivet.node.services.proxy.findings import server_findings
 from trivet.node.services.web.facts import Page, WebFacts
 
 SERVICE = "web"
+PROXIED_ROUTE = "the local HAProxy"
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
@@ -64,7 +65,7 @@ def _check_node(cluster: Cluster, node: str, facts: NodeFacts, *, proxied: bool)
     if not {web.nginx, web.php_fpm} & set(TRANSITIONAL_STATES):
         yield from _check_page(cluster, node, facts, "the local nginx", web.direct, "nginx")
     if proxied:
-        yield from _check_page(cluster, node, facts, "the local HAProxy", web.proxied, "haproxy")
+        yield from _check_page(cluster, node, facts, PROXIED_ROUTE, web.proxied, "haproxy")
 
 
 def _check_page(cluster: Cluster, node: str, facts: NodeFacts, route: str, page: Page, unit: str) -> Iterator[Finding]:
