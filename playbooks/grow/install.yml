@@ -8,6 +8,13 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
+  vars:
+    # One package transaction, as in site.yml. The defaults of the imported roles are in scope.
+    base_packages_of_roles: >-
+      {{ (files_packages + database_packages + redis_packages + search_packages + php_fpm_packages + nginx_packages + haproxy_packages
+          + ((rabbitmq_enabled | bool) | ternary(rabbitmq_packages, []))
+          + ((cache_enabled | bool) | ternary(cache_packages, []))) | unique | sort }}
+    base_package_files_of_roles: "{{ search_package_files }}"
   tasks:
     - name: Gather node facts
       trivet.commerce.node_facts:
@@ -35,13 +42,32 @@
       loop_control:
         loop_var: grow_role
 
-    - name: Install the services
-      ansible.builtin.include_role:
-        name: "trivet.commerce.{{ grow_role }}"
-        tasks_from: install
-      loop: [files, database, redis, search, rabbitmq, nginx, php_fpm, cache, haproxy]
-      loop_control:
-        loop_var: grow_role
+    - name: Install role files
+      ansible.builtin.import_role: {name: trivet.commerce.files, tasks_from: install, rolespec_validate: false}
+
+    - name: Install role database
+      ansible.builtin.import_role: {name: trivet.commerce.database, tasks_from: install, rolespec_validate: false}
+
+    - name: Install role redis
+      ansible.builtin.import_role: {name: trivet.commerce.redis, tasks_from: install, rolespec_validate: false}
+
+    - name: Install role search
+      ansible.builtin.import_role: {name: trivet.commerce.search, tasks_from: install, rolespec_validate: false}
+
+    - name: Install role rabbitmq
+      ansible.builtin.import_role: {name: trivet.commerce.rabbitmq, tasks_from: install, rolespec_validate: false}
+
+    - name: Install role nginx
+      ansible.builtin.import_role: {name: trivet.commerce.nginx, tasks_from: install, rolespec_validate: false}
+
+    - name: Install role php_fpm
+      ansible.builtin.import_role: {name: trivet.commerce.php_fpm, tasks_from: install, rolespec_validate: false}
+
+    - name: Install role cache
+      ansible.builtin.import_role: {name: trivet.commerce.cache, tasks_from: install, rolespec_validate: false}
+
+    - name: Install role haproxy
+      ansible.builtin.import_role: {name: trivet.commerce.haproxy, tasks_from: install, rolespec_validate: false}
 
     # Otherwise a reboot would start them without their configuration. Their roles enable them again.
     - name: Disable the services at boot

@@ -84,12 +84,12 @@ def forward_search_reads(client: BufferedIOBase, send: Send, respond: Send) -> N
 
 def _read_headers(client: BufferedIOBase) -> tuple[bytes, int] | None:
     """Return the headers and the body's length, or None if the server might see the request end elsewhere."""
-    headers, lengths = b"", []
+    headers, lengths = b"", list[bytes]()
     for _ in range(MAX_HEADERS + 1):
         line = client.readline(MAX_LINE_BYTES)
         if line == b"\r\n":
             is_valid = len(lengths) <= 1 and all(re.fullmatch(rb"\d{1,12}", length) for length in lengths)
-            return (headers + line, sum(map(int, lengths))) if is_valid else None
+            return (headers + line, int(lengths[0]) if lengths else 0) if is_valid else None
         if (match := _HEADER.fullmatch(line)) is None or match[1].lower() == b"transfer-encoding":
             return None
         if match[1].lower() == b"content-length":
