@@ -12,7 +12,7 @@ boxes:
   - {id: branches, at: [24, 344], size: [236, 42], text: ["branches", "a branch is an environment"]}
   - {id: chaos, at: [270, 344], size: [236, 42], text: ["chaos", "chaos tests"]}
   - {id: metrics, at: [516, 344], size: [240, 42], text: ["metrics", "how fast, and why"]}
-  - {id: changes, at: [24, 394], size: [732, 42], text: ["changes", "load, sync, backup, scaling, deploy, rollout, run, report"]}
+  - {id: changes, at: [24, 394], size: [732, 42], text: ["changes", "grow, load, sync, backup, scaling, deploy, rollout, run, report"]}
   - {id: machines, at: [24, 444], size: [482, 42], text: ["machines", "providers, doctor, app_access, lab, remote, ansible, scratch"]}
   - {id: probe, at: [516, 444], size: [240, 42], text: ["probe", "the load, and what it saw"]}
   - {id: release, at: [24, 494], size: [732, 42], text: ["release", "build, runtime, project"]}

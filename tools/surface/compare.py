@@ -185,10 +185,17 @@ def _value(before: Item, after: Item) -> Iterator[str]:
         yield "changed: it could be given several times"
     if before.get("environment") and before["environment"] != after.get("environment"):
         yield f"changed: ${before['environment']} stood for it"
-    if before.get("takes") != after.get("takes"):
+    if not _matches_all(before.get("takes"), after.get("takes")):
         yield f"type: {before.get('takes')} → {after.get('takes')}"
     if before.get("default") != after.get("default") and not after.get("required"):
         yield f"default: {_short(before.get('default'))} → {_short(after.get('default'))}"
+
+
+def _matches_all(before: Any, after: Any) -> bool:
+    """Return whether a setting's pattern is unchanged, or is a list of words that has only gained some."""
+    if all(isinstance(pattern, str) and re.fullmatch(r"\w+(\|\w+)*", pattern) for pattern in (before, after)):
+        return set(before.split("|")) <= set(after.split("|"))
+    return bool(before == after)
 
 
 def _other_type(before: str, after: str) -> str:

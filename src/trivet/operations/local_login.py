@@ -9,6 +9,7 @@ from pathlib import Path
 from trivet.containers.shell import run
 from trivet.machines.remote.local import is_this_machine
 from trivet.model import Environment
+from trivet.node.specs.host import SSH_PORT
 
 HOST_KEYS = Path("/etc/ssh")
 SSH_DIRECTORY = Path("/root/.ssh")
@@ -34,8 +35,8 @@ def allow_local_login(environment: Environment) -> bool:
     if not public.exists():
         _add_line(public, run(["ssh-keygen", "-y", "-P", "", "-f", str(key)]).strip())
     _add_line(SSH_DIRECTORY / "authorized_keys", f'from="{sources}" {_public_key(public)} trivet')
-    port = int(node.variables.get("ansible_port") or 22)
-    host = node.ssh_host if port == 22 else f"[{node.ssh_host}]:{port}"
+    port = int(node.variables.get("ansible_port") or SSH_PORT.default)
+    host = node.ssh_host if port == SSH_PORT.default else f"[{node.ssh_host}]:{port}"
     for path in sorted(HOST_KEYS.glob("ssh_host_*_key.pub")):
         _add_line(SSH_DIRECTORY / "known_hosts", f"{host} {_public_key(path)}")
     return True

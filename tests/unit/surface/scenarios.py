@@ -597,6 +597,8 @@ def branches(trivet, programs, server):
 def previews(trivet, programs, server):
     root = programs.root
     become_grid_machine(root)
+    # The previous section leaves the directory of a router, which is not running.
+    shutil.rmtree(root / "etc/trivet/router", ignore_errors=True)
     git("init", "--quiet", "--bare", str(root / "srv/trivet/git/store.git"))
     programs.overrides["cat /proc/meminfo"] = "MemTotal: 64000000 kB\nMemAvailable: 64000000 kB\n"
     commit = Path("project/.git/refs/heads/main").read_text().strip()

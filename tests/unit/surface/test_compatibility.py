@@ -143,6 +143,12 @@ def test_every_command_has_a_recorded_success():
     } == set(NOT_RECORDED)
 
 
+@pytest.mark.parametrize(("after", "is_break"), [("a|b|c", False), ("b|a", False), ("a", True), (r"\w", True)])
+def test_a_setting_may_accept_more_words(after, is_break):
+    old, new = ({("setting", "x"): {"takes": takes}} for takes in ("a|b", after))
+    assert bool(list(losses(old, new))) == is_break
+
+
 def test_every_rest_read_has_a_recorded_response():
     baseline = main_baseline()
     routes = [name.format(environment="shop", id="{id}") for kind, name in baseline if kind == "rest route"]
