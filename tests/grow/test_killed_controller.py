@@ -29,9 +29,9 @@ def test_an_abort_returns_to_one_node_although_a_new_one_is_off(server: Server) 
     def grow_and_abort() -> None:
         run = Run(*server.grow)
         run.until("step begins", step=Step.FILES)
-        while "Number of Bricks: 1 x 3" not in on(server.names[0], "gluster volume info"):
-            time.sleep(0.2)
-        run.kill()
+        run.process.terminate()
+        assert run.ended() != 0 and "--abort" in run.error, run.error
+        assert "Number of Bricks: 1 x 3" in on(server.names[0], "gluster volume info")
         converge = subprocess.run(["trivet", "converge", server.env], capture_output=True, timeout=300)
         assert converge.returncode != 0
         incus("stop", "--force", server.names[2])

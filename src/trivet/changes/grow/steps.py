@@ -49,6 +49,7 @@ class GrowSteps:
         self._log = log
         self._first = nodes.environment.nodes[0]
         self._volume = nodes.environment.terms[files.VOLUME]
+        self._new_bricks = [f"{node.address}:{nodes.environment.terms[files.BRICK]}" for node in plan.nodes]
 
     @property
     def _new(self) -> tuple[Node, ...]:
@@ -85,10 +86,24 @@ class GrowSteps:
 
     def _copy_files(self) -> None:
         """With a quorum, a file that only the first brick has would be unavailable. Only that node has a mount yet."""
+        self._discard_partial_bricks()
         self._gluster("volume", "set", self._volume, "cluster.quorum-type", "none")
         self._playbook("grow/files.yml")
         self._wait(self._missing_files, COPY_SECONDS, "the shared files")
         self._gluster("volume", "set", self._volume, "cluster.quorum-type", "auto")
+
+    def _has_new_bricks(self) -> bool:
+        return self._new_bricks[0] in self._gluster("volume", "info", self._volume).split()
+
+    def _discard_partial_bricks(self) -> None:
+        """If a node fails during add-brick, the others keep the bricks in memory only, and not marked as empty.
+
+        The next change of the volume would store them. A restart of glusterd reloads the volume with one brick.
+        """
+        stored = self._run([self._first], "cat", f"/var/lib/glusterd/vols/{self._volume}/info")[0].split()
+        if "count=1" in stored and self._has_new_bricks():
+            self.nodes.run_on(self._new, ["systemctl", "try-restart", "glusterd"], timeout=READY_SECONDS)
+            self._run([self._first], "systemctl", "restart", "glusterd", timeout=READY_SECONDS)
 
     def _missing_files(self) -> str:
         """Heal, and then count: no pending heal alone would also describe a brick that was never marked as empty."""
@@ -147,11 +162,10 @@ class GrowSteps:
 
     def _remove_bricks(self) -> None:
         """The volume needs a majority of its bricks, so they go before their services stop."""
-        brick = self.nodes.environment.terms[files.BRICK]
-        bricks = [f"{node.address}:{brick}" for node in self._plan.nodes]
-        if bricks[0] in self._gluster("volume", "info", self._volume).split():
+        self._discard_partial_bricks()
+        if self._has_new_bricks():
             self._wait(self._unhealed_on_first_node, COPY_SECONDS, "the first node to have every file")
-            self._gluster("volume", "remove-brick", self._volume, "replica", "1", *bricks, "force")
+            self._gluster("volume", "remove-brick", self._volume, "replica", "1", *self._new_bricks, "force")
         peers = self._gluster("pool", "list").split()
         for node in self._plan.nodes:
             if node.address in peers or node.name in peers:
