@@ -5,5 +5,5 @@
   trivet.commerce.command:
     script: >-
       {{ __search_curl }} --request PUT {{ __search_url }}/_cluster/settings
-      --data {{ {'persistent': {'cluster.routing.allocation.exclude._name': __search_nodes[1:] | join(',')} } | to_json | quote }}
+      --data {{ {'persistent': {'cluster.routing.allocation.exclude._name': __search_nodes[1:] | join(',')}} | to_json | quote }}
   changed_when: true
