@@ -28,6 +28,8 @@ if TYPE_CHECKING:
 COPY_SECONDS = 24 * 3600.0
 """The limit for copying the database or the files."""
 READY_SECONDS = 120.0
+LOCK_SECONDS = 240.0
+LOCKED = re.compile("Another transaction|Locking failed")
 POLL_SECONDS = 2.0
 MARKER = str(GROWING_FILE.default)
 STOP_SERVICES = """
@@ -187,7 +189,14 @@ class GrowSteps:
         self._run([self._first], "rm", "-f", MARKER)
 
     def _gluster(self, *arguments: str, timeout: float = 300) -> str:
-        return self._run([self._first], "gluster", "--mode=script", *arguments, timeout=timeout)[0]
+        """Run a command on the first node. An interrupted run may still hold the cluster's lock, for minutes."""
+        for _ in attempts(LOCK_SECONDS, POLL_SECONDS):
+            result = self.nodes.run(self._first, ["gluster", "--mode=script", *arguments], timeout)
+            if result.code == 0:
+                return result.output
+            if not LOCKED.search(result.error + result.output):
+                break
+        raise ChangeHalted(f"gluster {' '.join(arguments)}: {result.error or result.output or result.reason}")
 
     def _run(self, nodes: Iterable[Node], *command: str, timeout: float = 30) -> list[str]:
         """Return the command's output on each node. Raise ChangeHalted if it fails on any."""
