@@ -3,20 +3,24 @@
 
 from __future__ import annotations
 
+import argparse
 import gzip
 import json
 import os
+import subprocess
 import time
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
 from trivet.node.common.errors import AgentError
 from trivet.node.services.application import log_entries, log_file, logs
+from trivet.node.services.application.instance import Instance, Mount
 from trivet.node.services.application.log_entries import Line, Query, timestamp_of
 from trivet.node.services.application.log_file import FileLog
 from trivet.node.services.application.log_journal import JournalLog
@@ -241,3 +245,31 @@ def test_follows_the_other_logs_after_an_error_until_the_output_is_closed(
         logs.print_records(Query(["../x.log", "error"], 1, TEN, follow=True))
     assert records[:2] == [{"log": "../x.log", "error": "unknown log '../x.log'"}, {"log": "error", "truncated": True}]
     assert [record["text"].split()[-1] for record in records[2:]] == ["two", "three"]
+
+
+def test_follows_no_symlink_below_a_mount(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    for name in ("volume/var/log", "private"):
+        (tmp_path / name).mkdir(parents=True)
+        (tmp_path / name / "system.log").write_text(f"{name}\n")
+    (tmp_path / "mount").symlink_to("volume")
+    app = Mock(mounts=(Mount(f"{tmp_path}/mount/var", "/app/var", shared=True),))
+    app.on_node = lambda folder: Instance.on_node(app, folder)
+    monkeypatch.setattr(logs, "active_instance", lambda: app)
+    monkeypatch.setattr(logs, "_wait_for_hangup", lambda _seconds: True)
+    monkeypatch.setattr(logs, "exec_program", lambda argv: subprocess.run(argv, close_fds=False, check=True))
+
+    def run(name: str, follow: bool = False) -> dict[str, Any]:
+        return logs.run_logs(argparse.Namespace(query=None, name=name, lines=5, follow=follow), {})
+
+    assert run("")["shared"] == ["system.log"]
+    for follow in (False, True):
+        run("system.log", follow)
+        assert capfd.readouterr().out == "volume/var/log\n"
+    path = logs.app_log_files(app)["system.log"]
+    path.parent.rename(tmp_path / "old")
+    path.parent.symlink_to(tmp_path / "private")
+    assert logs.app_log_files(app) == {} and logs._locate("system.log") is None
+    with pytest.raises(NotADirectoryError):
+        reader(path).history()

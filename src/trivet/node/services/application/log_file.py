@@ -90,7 +90,7 @@ class FileLog:
         if (path := self._locate()) is None:
             return history
         with suppress(FileNotFoundError):
-            self._handle = _open(path)
+            self._handle = open_log(path)
         if self._handle is not None:
             with _buffered(self._handle) as stream:
                 recent, self._cursor = self._scan(stream, is_growing=self._query.follow)
@@ -139,7 +139,7 @@ class FileLog:
         path, is_replaced = self._locate(), False
         with suppress(FileNotFoundError):
             if path is not None and not self._has_open(path):
-                previous, self._handle, is_replaced = self._handle, _open(path), True
+                previous, self._handle, is_replaced = self._handle, open_log(path), True
                 if previous is not None:
                     yield from self._retire(previous)
         if self._handle is not None:
@@ -189,9 +189,16 @@ def _rotated_files(path: Path, since: float) -> list[Path]:
     return [path.with_name(name) for age, _, name in sorted(found) if -age >= since]
 
 
-def _open(path: Path) -> int:
-    """Open only a regular file: the agent is root, and the application controls the path."""
-    handle = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
+def open_log(path: Path) -> int:
+    """Open only a regular file, and follow no symlink: the agent is root, and the application controls the path."""
+    directory = os.open(path.anchor or ".", os.O_PATH)
+    try:
+        for name in path.parent.parts:
+            parent, directory = directory, os.open(name, os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW, dir_fd=directory)
+            os.close(parent)
+        handle = os.open(path.name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=directory)
+    finally:
+        os.close(directory)
     if not stat.S_ISREG(os.fstat(handle).st_mode):
         os.close(handle)
         raise AgentError(f"{path} is not a regular file")
@@ -206,10 +213,10 @@ def _buffered(handle: int) -> io.BufferedReader:
 @contextmanager
 def _open_rotated(path: Path) -> Iterator[io.BufferedIOBase]:
     try:
-        handle = _open(path)
+        handle = open_log(path)
     except FileNotFoundError:
         # It was compressed meanwhile.
-        handle = _open(path := path.with_name(f"{path.name}.gz"))
+        handle = open_log(path := path.with_name(f"{path.name}.gz"))
     try:
         with _buffered(handle) as stream:
             yield gzip.GzipFile(fileobj=stream) if path.suffix == ".gz" else stream

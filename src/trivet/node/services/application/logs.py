@@ -17,7 +17,7 @@ from trivet.node.common.arguments import Subparsers
 from trivet.node.common.errors import AgentError
 from trivet.node.services.application.instance import Instance, active_instance
 from trivet.node.services.application.log_entries import Line, Query
-from trivet.node.services.application.log_file import FileLog
+from trivet.node.services.application.log_file import FileLog, open_log
 from trivet.node.services.application.log_journal import JournalLog
 from trivet.node.services.application.shell import exec_program
 from trivet.node.services.application.workers import WORKER
@@ -57,7 +57,25 @@ def run_logs(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, 
     if not args.name:
         shared = [name for name, path in app_logs.items() if active and _is_shared(active, path)]
         return {"logs": [*FILES, *JOURNAL, *app_logs], "shared": shared}
+    if args.name in app_logs:
+        # tail would follow a symlink that the application creates after the check.
+        if args.follow:
+            _follow_as_text(args.name, args.lines)
+            return {}
+        os.set_inheritable(handle := open_log(app_logs[args.name]), True)
+        app_logs[args.name] = Path(f"/proc/self/fd/{handle}")
     return exec_program(reader_command(args.name, app_logs, args.lines, follow=args.follow))
+
+
+def _follow_as_text(name: str, count: int) -> None:
+    reader = FileLog(partial(_locate, name), Query((name,), count, follow=True), partial(print, file=sys.stderr))
+    lines: Iterable[Line] = reader.history().lines()
+    while True:
+        sys.stdout.writelines(f"{line.text}\n" for line in lines)
+        sys.stdout.flush()
+        if _wait_for_hangup(POLL_SECONDS):
+            return
+        lines = reader.new_lines()
 
 
 def print_records(query: Query) -> None:
@@ -113,15 +131,15 @@ def _wait_for_hangup(seconds: float) -> bool:
 def _locate(name: str) -> Path | None:
     """Return the path of a log of nginx or of the active instance, if it exists."""
     if name in FILES:
-        return FILES[name]
+        return FILES[name].parent.resolve() / FILES[name].name
     if "/" in name or not name.endswith(".log"):
         raise AgentError(f"unknown log {name!r}")
-    directories = app_log_directories(active) if (active := active_instance()) else []
+    directories = _readable_directories(active) if (active := active_instance()) else []
     return next((directory / name for directory in reversed(directories) if (directory / name).exists()), None)
 
 
 def _is_shared(app: Instance, path: Path) -> bool:
-    return any(mount.shared and path.is_relative_to(mount.source) for mount in app.mounts)
+    return any(mount.shared and path.is_relative_to(os.path.realpath(mount.source)) for mount in app.mounts)
 
 
 def reader_command(name: str, app_logs: Mapping[str, Path], lines: int, *, follow: bool) -> list[str]:
@@ -137,8 +155,20 @@ def reader_command(name: str, app_logs: Mapping[str, Path], lines: int, *, follo
 
 def app_log_files(app: Instance) -> dict[str, Path]:
     """Return the logs by name. A symlink is omitted, because the agent would read its target as root."""
-    paths = (path for directory in app_log_directories(app) for path in sorted(directory.glob("*.log")))
+    paths = (path for directory in _readable_directories(app) for path in sorted(directory.glob("*.log")))
     return {path.name: path for path in paths if not path.is_symlink()}
+
+
+def _readable_directories(app: Instance) -> list[Path]:
+    """Return the real paths of the log directories, omitting those with a symlink below a mount's source."""
+    found = []
+    for directory in app_log_directories(app):
+        # One mount's source can be inside another's, where the application can replace it.
+        source = min((mount.source for mount in app.mounts if directory.is_relative_to(mount.source)), key=len)
+        expected = Path(os.path.realpath(source)) / directory.relative_to(source)
+        if Path(os.path.realpath(directory)) == expected:
+            found.append(expected)
+    return found
 
 
 def app_log_directories(app: Instance) -> list[Path]:
