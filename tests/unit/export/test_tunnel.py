@@ -59,6 +59,8 @@ def test_an_invalid_redis_command_ends_the_connection(data):
         ("DELETE /products HTTP/1.1", b"403"),
         ("POST /products/_doc/_search HTTP/1.1", b"403"),
         ("POST /products/_delete_by_query?a=/_search HTTP/1.1", b"403"),
+        ("POST /_scripts/_search HTTP/1.1", b"403"),
+        ("POST /_snapshot/_search HTTP/1.1", b"403"),
         ("POST /_bulk HTTP/1.1", b"403"),
         ("POST /_search HTTP/1.1\r\nTransfer-Encoding: chunked", b"400"),
         ("POST /_search HTTP/1.1\r\nContent-Length: 0\r\nContent-Length: 5", b"400"),
@@ -69,6 +71,7 @@ def test_search_forwards_only_the_reads_before_a_refusal(head, status):
     reads = (
         b"GET /_cat/indices HTTP/1.1\r\nHost: a\r\n\r\nPOST /a,b*/_search?q=x HTTP/1.1\r\ncontent-length: 2\r\n\r\n{}"
     )
+    reads += b"POST /_all/_count HTTP/1.1\r\n\r\n"
     sent, response = filtered(read_only.forward_search_reads, reads + f"{head}\r\n\r\n".encode() + reads)
     assert (sent, response.split()[1]) == (reads, status)
 

@@ -26,7 +26,8 @@ REDIS_READS = frozenset(
 """Omits KEYS, which blocks the server, and CONFIG GET, which reveals its password."""
 _SEARCH_READ = re.compile(
     rb"(?:(?:GET|HEAD) /\S*"
-    rb"|POST (?:/_search/scroll|(?:/[^/?\s]+)?/_(?:search|msearch|count|mget|field_caps|analyze))(?:\?\S*)?)"
+    rb"|POST (?:/_search/scroll"
+    rb"|(?:/(?:_all|[^_/?\s][^/?\s]*))?/_(?:search|msearch|count|mget|field_caps|analyze))(?:\?\S*)?)"
     rb" HTTP/1\.[01]\r\n"
 )
 _HEADER = re.compile(rb"([\w-]+):([^\r\n]*)\r\n")
