@@ -156,3 +156,10 @@ def test_following_ends_when_nobody_reads_the_output(agents: Agents, monkeypatch
             assert app(["logs", "test", "error", "--grep", "rare", "--follow"], standalone_mode=False) == 130
     finally:
         signal.signal(signal.SIGINT, handler)
+
+
+def test_a_log_that_the_chosen_node_lacks_is_an_error(agents: Agents) -> None:
+    agents.listings[TWO] = {"logs": ["error"], "shared": []}
+    shown = logs("php", "--node", TWO)
+    assert shown.exit_code == 1 and "this node has no log php" in shown.stderr and not agents.requests
+    assert logs("php").exit_code == 0

@@ -66,7 +66,10 @@ def stream_logs(environment: Environment, query: Query, node: str, on_record: Ca
             continue
         has_query = "shared" in listings[target.name]
         # A query also follows a log that the node creates later.
-        names = [name for name in names if name in listings[target.name]["logs"] or (query.follow and has_query)]
+        available = names if query.follow and has_query else listings[target.name]["logs"]
+        if node and (missing := [name for name in names if name not in available]):
+            on_record(target.name, {"error": f"this node has no log {', '.join(missing)}: omit --node"})
+        names = [name for name in names if name in available]
         is_simple = len(names) == 1 and query.since is None and not query.grep
         if names and (has_query or is_simple):
             is_plain = is_simple and not (query.follow and has_query)
