@@ -17,6 +17,7 @@ from trivet.release.project.reader import read
 
 SECRETS = """
 INSERT INTO core_config_data (path, value) VALUES ('erp/api/login', '0:3:SEEDEDAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=='),
+ ('erp/api/pwd', 'SEEDED'), ('erp/api/pass', 'SEEDED'), ('erp/api/api_key_sandbox', 'SEEDED'),
  ('erp/api/client_secret', 'SEEDED'), ('payment/bank/iban', 'SEEDED'), ('admin/security/use_form_key', '0');
 CREATE TABLE flag (flag_code VARCHAR(99), flag_data TEXT);
 INSERT INTO flag VALUES ('system_config_snapshot', 'SEEDED');

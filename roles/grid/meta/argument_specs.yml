@@ -41,7 +41,7 @@ argument_specs:
         type: int
         default: 4
       grid_nightly_exports:
-        description: Sanitize the newest backup every night for C(export db), if the branch has rules.
+        description: Sanitize the newest backup every night for C(export db), after the first C(export refresh).
         type: bool
         default: true
       grid_login:

@@ -37,7 +37,7 @@ class Exports:
         self._write(["media", f"--mount={mount}"], target, lambda local, out: local.media(out, mount), listener)
 
     def refresh(self, *, due: bool = False, listener: Listener = ignore_event) -> dict[str, Any]:
-        """Sanitize and store the newest backup. With ``due``, an environment without rules is skipped."""
+        """Sanitize and store the newest backup. With ``due``, an environment without a stored export is skipped."""
         name, log = self.environment, log_to(listener)
         argv = ["export", "refresh", "--json", *["--due"] * due, "--", name]
         return on_grid(name, name, argv, lambda: export.refresh(name, log, due=due), log)

@@ -54,12 +54,13 @@ def media(
 @app.command("refresh")
 def refresh(
     env: Env,
-    due: Annotated[bool, typer.Option("--due", help="Skip an environment without rules.")] = False,
+    due: Annotated[bool, typer.Option("--due", help="Skip an environment without a stored export.")] = False,
     json: Json = False,
 ) -> None:
     """Sanitize the newest backup for `export db`.
 
-    A timer on the grid machine runs this every night.
+    After the first export, a timer on the grid machine runs this every night. It needs 2 GiB of memory, and disk space
+    for about three times the database.
 
     Example: trivet export refresh production
     """

@@ -70,12 +70,12 @@ class LocalExports:
         )
 
     @property
-    def _label(self) -> str:
+    def label(self) -> str:
         return self.project.branches[self.branch]
 
     @property
     def _directory(self) -> Path:
-        return EXPORTS / self._label
+        return EXPORTS / self.label
 
     @cached_property
     def _rules_file(self) -> bytes:
@@ -107,7 +107,7 @@ class LocalExports:
         if files := sorted(self._directory.glob(f"*{self._suffix}")):
             return files[-1]
         raise InputError(
-            f"no backup of {self._label} has been sanitized with the current {cleaning.FILE}",
+            f"no backup of {self.label} has been sanitized with the current {cleaning.FILE}",
             f"ssh git@GRID export refresh {self.branch}",
         )
 
@@ -120,7 +120,7 @@ class LocalExports:
     def media(self, target: IO[bytes], mount: str) -> None:
         with self._recorded("export media") as log, self._slot("media", MAX_MEDIA_EXPORTS):
             rules = self._rules()
-            count = write_mount(connect_to_application(load_environment(self._label)), mount, rules, target)
+            count = write_mount(connect_to_application(load_environment(self.label)), mount, rules, target)
             target.flush()
             log(f"sent {count} files")
 
@@ -128,7 +128,7 @@ class LocalExports:
         """Sanitize the newest backup, unless that is already done. A failure leaves the stored database unchanged."""
         suffix = self._suffix
         with interrupt_on_termination(), self._recorded("export refresh") as log, self._slot("refresh", 1):
-            rules, environment = self._rules(), load_environment(self._label)
+            rules, environment = self._rules(), load_environment(self.label)
             require_backups(environment)
             with Nodes(environment) as nodes:
                 backup = get_backup(nodes, "")
@@ -150,10 +150,10 @@ class LocalExports:
     def _slot(self, kind: str, limit: int) -> Iterator[None]:
         """Hold one of ``limit`` locks, or raise InputError if all are taken."""
         self._directory.mkdir(mode=0o700, parents=True, exist_ok=True)
-        locks = (try_lock(EXPORTS / f".{self._label}.{kind}.{number}") for number in range(limit))
+        locks = (try_lock(EXPORTS / f".{self.label}.{kind}.{number}") for number in range(limit))
         if (descriptor := next((lock for lock in locks if lock is not None), None)) is None:
             raise InputError(
-                f"`export {kind}` is already running for {self._label}, and the limit is {limit}",
+                f"`export {kind}` is already running for {self.label}, and the limit is {limit}",
                 f"ssh git@GRID activity list {self.branch}",
             )
         try:
@@ -163,7 +163,7 @@ class LocalExports:
 
     @contextmanager
     def _recorded(self, kind: str) -> Iterator[Log]:
-        push = Push(self.branch, self._label, "", "")
+        push = Push(self.branch, self.label, "", "")
         record = activity.Activity.begin(
             ACTIVITIES, self.log, kind=kind, project=self.project.name, push=push, by=acting_person()
         )
@@ -180,14 +180,29 @@ class LocalExports:
 
 
 def refresh(name: str, log: Log, *, due: bool) -> dict[str, Any]:
-    """Run :meth:`LocalExports.refresh`. With ``due``, skip an environment that offers no exports."""
+    """Run :meth:`LocalExports.refresh`. With ``due``, skip an environment that has no stored export or offers none.
+
+    The stored export of an environment that no longer offers exports is deleted.
+    """
+    label = name
     try:
-        return LocalExports.of(name, log).refresh()
+        exports = LocalExports.of(name, log)
+        label = exports.label
+        if not due or _stored_files(label):
+            return exports.refresh()
+        log(f"{label} has no stored export: run `trivet export refresh {label}` once to start the nightly refreshes")
     except NotExported as error:
+        for file in _stored_files(label):
+            file.unlink(missing_ok=True)
         if not due:
             raise
         log(error.message)
-        return {"backup": None, "bytes": 0, "changed": False}
+    return {"backup": None, "bytes": 0, "changed": False}
+
+
+def _stored_files(label: str) -> list[Path]:
+    """Return the stored databases, whichever rules produced them. ``label`` may be any text."""
+    return [file for file in EXPORTS.glob(f"*/*{SUFFIX}") if file.parent.name == label]
 
 
 @contextmanager

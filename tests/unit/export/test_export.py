@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import gzip
 import io
+import re
 import subprocess
 import tarfile
 from contextlib import nullcontext
@@ -17,7 +18,7 @@ import pytest
 from typer.testing import CliRunner
 
 from trivet.api import Exports
-from trivet.changes.sync.export import write_mount
+from trivet.changes.sync.export import SECRET_PATH, write_mount
 from trivet.cli.export import app
 from trivet.errors import GridError, InputError, RemoteError
 from trivet.machines.remote import NodeCommand
@@ -129,7 +130,7 @@ def test_nothing_is_exported_without_valid_rules(grid):
     for rules, message in (("like: magneto", "unknown preset"), ("# to do", "has no rules")):
         grid.push(rules)
         with pytest.raises(InputError, match=message):
-            Exports("live").refresh(due=True)
+            Exports("live").refresh()
 
 
 def test_only_one_refresh_runs(grid, monkeypatch):
@@ -194,3 +195,53 @@ def test_an_interrupted_archive_is_not_valid_gzip(marked, tmp_path, size):
     with pytest.raises(RemoteError):
         write_mount(client, "", Rules(), stream := io.BytesIO())
     assert subprocess.run(["gzip", "--test"], input=stream.getvalue(), capture_output=True, check=False).returncode
+
+
+@pytest.mark.parametrize("size", [512, 700, 1024])
+def test_an_archive_without_its_closing_blocks_fails_despite_exit_code_1(marked, tmp_path, size):
+    (tmp_path / "pub/media").mkdir(parents=True)
+    client = Mock(mount_path=lambda name: f"{tmp_path}/{name}")
+    client.shell = lambda argv, terminal: marked(f'"$@" | head -c {size}; exit 1', *argv)
+    with pytest.raises(RemoteError, match="the archive is incomplete"):
+        write_mount(client, "", Rules(), io.BytesIO())
+    client.shell = lambda argv, terminal: marked("head -c 1024 /dev/zero; exit 1")
+    assert write_mount(client, "", Rules(), io.BytesIO()) == 0
+
+
+def test_secret_paths_include_variants_but_not_policies():
+    secrets = [
+        "pwd",
+        "pass",
+        "smtp_pass",
+        "api_key_sandbox",
+        "client_secret_2",
+        "apiKeyLive",
+        "password",
+        "credentials",
+        "token_test",
+    ]
+    assert [name for name in secrets if not re.search(SECRET_PATH, f"erp/api/{name}")] == []
+    policies = (
+        "customer/password/minimum_password_length",
+        "customer/password/reset_password_template",
+        "customer/password/required_character_classes_number",
+        "admin/security/password_lifetime",
+        "admin/security/password_reset_protection_type",
+        "admin/security/password_reset_link_expiration_period",
+        "admin/security/max_number_password_reset_requests",
+        "oauth/access_token_lifetime/admin",
+        "design/head/default_keywords",
+    )
+    assert [path for path in policies if re.search(SECRET_PATH, path)] == []
+
+
+def test_nightly_refreshes_run_only_while_an_export_is_stored(grid):
+    grid.push("like: magento")
+    assert Exports("live").refresh(due=True)["backup"] is None and not grid.records
+    Exports("live").refresh()
+    grid.push("like: magento\ntables: {loyalty_card: truncate}")
+    assert Exports("live").refresh(due=True)["changed"]
+    grid.git("rm", "--quiet", FILE)
+    grid.git("commit", "--quiet", "--message=No rules")
+    assert Exports("live").refresh(due=True)["backup"] is None
+    assert not list((grid.folder / "exports/live").iterdir())

@@ -27,7 +27,11 @@ from trivet.release.runtime.private import MEDIA, SCRIPTS_AND_DUMPS
 
 ENCRYPTED = "^[0-9]+:[0-9]+:([^:]+:)?[A-Za-z0-9+/]{11,}=*$"
 """Matches a value that any of Magento's ciphers has encrypted."""
-SECRET_PATH = "(passw(or)?d|passphrase|secret|token|key|salt|signature|credentials?)(_(live|test|prod|production))?$"
+SECRET_PATH = (
+    "(?i)(passw(or)?d|passphrase|pass(?![a-z])|pwd|secret|token|key(?!word)|salt|signature|credential)"
+    "(?![^/]*_(length|lifetime|period|template|protection_type|reset_requests)$)[^/]*$"
+)
+"""Matches a path whose last part names a secret, except for policies such as ``minimum_password_length``."""
 MAGENTO_SECRETS = (
     (
         CONFIG_TABLE,
@@ -125,6 +129,10 @@ def write_mount(client: ApplicationClient, mount: str, rules: Rules, target: Sin
                     if (member.isfile() or member.isdir()) and _is_public(member.name, rules):
                         archive.addfile(member, source.extractfile(member) if member.isfile() else None)
                         count += member.isfile()
+                # tarfile stops at the first of the two closing blocks, but also at the end of truncated input.
+                assert source.fileobj is not None
+                if source.fileobj.read(tarfile.BLOCKSIZE) != bytes(tarfile.BLOCKSIZE):
+                    raise tarfile.ReadError("the archive is incomplete")
         except tarfile.TarError as error:
             raise RemoteError(f"{directory} of {client.node.name} cannot be read: {error}") from error
     compressed.finish()
