@@ -17,6 +17,7 @@ from trivet.branches.names import environment_id
 from trivet.containers.locks import fifo_lock
 from trivet.errors import InputError, LeaseHeld
 from trivet.model.grid import FIRST
+from trivet.model.previews import preview_number
 from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.health import formats
 from trivet.node.specs.debian import BOOKWORM, RELEASES, Release
@@ -183,6 +184,14 @@ class Registry:
             known = ", ".join(item.branch for item in self.list(project)) or "none"
             raise InputError(f"{project} has no environment {branch}; available: {known}", "trivet environment list")
         return environment
+
+    def role_branches(self, project: str, branch: str) -> tuple[str, ...]:
+        """Return the branches on which a user needs a role to have it on this one.
+
+        They include a preview's parent, because its data was copied without a check of anybody's role.
+        """
+        preview = self.find(project, branch) if preview_number(branch) is not None else None
+        return (branch, preview.parent) if preview and preview.parent else (branch,)
 
     def lineage(self, environment: BranchEnvironment) -> tuple[BranchEnvironment, ...]:
         """Return an environment and its ancestors, nearest first."""

@@ -46,7 +46,7 @@ class Authenticator:
         """Return the caller that a secret identifies, or raise ``Refused`` if it is unknown, expired or revoked."""
         credential = self.credentials.find(secret)
         if credential and credential.kind in kinds and self._has_keys(credential):
-            caller = Caller(credential, self.site.settings())
+            caller = Caller(credential, self.site.settings(), self.site.registry)
             if caller.projects:
                 return caller
         raise self._unauthorized(kinds)

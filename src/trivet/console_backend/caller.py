@@ -7,9 +7,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from http import HTTPStatus
 
+from trivet.branches.state import Registry
 from trivet.console_backend.credentials import TOKEN, Credential
 from trivet.console_backend.wire import Refused
-from trivet.model.roles import EVERY_BRANCH, OPERATOR, ROLES, Administrator, decode_user, includes_role, role_of
+from trivet.model.roles import EVERY_BRANCH, ROLES, Administrator, decode_user, includes_role, role_of
 from trivet.push.settings import Project, Settings
 
 
@@ -19,6 +20,7 @@ class Caller:
 
     credential: Credential
     settings: Settings
+    registry: Registry | None = None
 
     @property
     def person(self) -> str:
@@ -45,8 +47,10 @@ class Caller:
         if group_roles := self._group_roles(project):
             return max(group_roles, key=ROLES.index)
         roles = self.projects[project].roles
-        user_role = OPERATOR if isinstance(self.person, Administrator) else role_of(roles, self.person, branch)
-        return min(user_role, self.credential.role, key=ROLES.index)
+        if isinstance(self.person, Administrator):
+            return self.credential.role
+        branches = self.registry.role_branches(project, branch) if self.registry else (branch,)
+        return min([self.credential.role, *(role_of(roles, self.person, item) for item in branches)], key=ROLES.index)
 
     def _group_roles(self, project: str) -> list[str]:
         roles_by_group = self.settings.openid.groups if self.settings.openid else {}

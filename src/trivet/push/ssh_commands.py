@@ -66,7 +66,8 @@ def authorize(settings: Settings, registry: Registry, user: str, command: str) -
         raise InputError(f"missing branch; usage: {name} BRANCH")
     project, branch = _resolve_branch(settings, registry, user, positionals[0])
     for affected_branch in (branch, *_source_branches(name, positionals, registry, project.name, branch)):
-        project.require_role(user, action.role, affected_branch)
+        for role_branch in registry.role_branches(project.name, affected_branch):
+            project.require_role(user, action.role, role_branch)
     if branch in project.branches and set(options) & set(action.admin_options):
         project.require_role(user, ADMIN, branch)
     if action.rest:

@@ -10,6 +10,8 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from trivet.branches.state import Registry
+from trivet.console_backend.caller import Caller
+from trivet.console_backend.credentials import SESSION, Credential
 from trivet.errors import InputError
 from trivet.push.settings import Project, Settings
 from trivet.push.ssh_commands import SSH_ACTIONS, authorize, format_error
@@ -175,3 +177,17 @@ def test_allows_exports_tunnels_logs_and_previews(registry: Registry, person: st
 def test_refuses_exports_tunnels_logs_and_previews(registry: Registry, person: str, asked: str, words: str) -> None:
     with pytest.raises(InputError, match=words):
         authorize(SETTINGS, registry, person, asked)
+
+
+def test_a_preview_also_needs_the_role_on_its_parent(registry: Registry) -> None:
+    main = registry.new("shop", "main", "shops.example", None)
+    preview = registry.new("shop", "pr-12", "shops.example", main)
+    registry.new("shop", "pr-13", "shops.example", None)
+    for command in ("db dump pr-12", f"ssh {preview.id} id", "tunnel pr-12", "branch copy pr-12"):
+        assert authorize(SETTINGS, registry, "ben", command)
+        with pytest.raises(InputError, match="carl has the role viewer on main"):
+            authorize(SETTINGS, registry, "carl", command)
+    for command in ("environment info pr-12", "db dump pr-13"):
+        assert authorize(SETTINGS, registry, "carl", command)
+    caller = Caller(Credential(SESSION, "carl", ()), SETTINGS, registry)
+    assert [caller.role("shop", name) for name in ("pr-12", "pr-13")] == ["viewer", "contributor"]
