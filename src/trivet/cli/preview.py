@@ -53,7 +53,7 @@ def update(
     """Make the previews match the open pull requests now.
 
     Also removes the branches that were deleted upstream. The grid machine runs this for each webhook, and every five
-    minutes. Exits with 1 if a fetch, a removal or a commit status failed.
+    minutes. Exits with 1 if a fetch, a removal or a commit status failed, and with --retry also if a deploy failed.
 
     Example: trivet environment preview update --project production
     """
@@ -61,7 +61,8 @@ def update(
     output = Output(json)
     result = Previews(project).update(retry=retry, listener=log_listener(output, "line"))
     output.data({"event": "done", **result}, _format(result["previews"], result["problems"]))
-    raise typer.Exit(FAILED if result["problems"] else 0)
+    has_failed = retry and any(item["state"] == "failed" for item in result["previews"])
+    raise typer.Exit(FAILED if result["problems"] or has_failed else 0)
 
 
 @app.command("approve")

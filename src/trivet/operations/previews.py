@@ -48,6 +48,10 @@ class ProjectEnvironments:
     def exists(self, branch: str) -> bool:
         return self.grid.registry.find(self.project.name, branch) is not None
 
+    def is_deactivated(self, branch: str) -> bool:
+        environment = self.grid.registry.find(self.project.name, branch)
+        return environment is not None and environment.state == INACTIVE
+
     def is_busy(self, branch: str) -> bool:
         return any(item.state == RUNNING for item in activities(ACTIVITIES, environment_id(self.project.name, branch)))
 
@@ -87,7 +91,7 @@ def list_previews(name: str) -> Json:
 
 
 def update(name: str, log: Log, *, retry: bool) -> Json:
-    """Prune deleted branches, which makes room, and update the previews."""
+    """Prune deleted branches, which frees slots, and update the previews."""
     project, settings = _load(name)
     updater = _updater(project, settings, log)
     with updater.store.lock(), updater.noting_problems("deleted branches"):

@@ -8,7 +8,7 @@ import re
 from html import escape
 
 from trivet.errors import InputError
-from trivet.push.preview_store import DEPLOYING, QUEUED, Preview, PreviewStore
+from trivet.push.preview_store import DEACTIVATED, DEPLOYING, QUEUED, Preview, PreviewStore
 from trivet.text import escape_controls
 
 MAX_LOG_BYTES = 2**20
@@ -31,7 +31,8 @@ def render_page(store: PreviewStore, path: str) -> str | None:
     if preview is None or not hmac.compare_digest(preview.key, match[2]):
         return None
     refresh = '<meta http-equiv="refresh" content="10">' if preview.state in (QUEUED, DEPLOYING) else ""
-    shop = f'<p>Shop: <a href="{escape(preview.url)}">{escape(preview.url)}</a></p>' if preview.url else ""
+    url = "" if preview.state == DEACTIVATED else escape(preview.url)
+    shop = f'<p>Shop: <a href="{url}">{url}</a></p>' if url else ""
     log = escape(escape_controls(store.read_log(preview.number, MAX_LOG_BYTES)))
     return (
         f'<!DOCTYPE html>\n<html lang="en"><meta charset="utf-8">{refresh}<title>{preview.name}</title>\n'

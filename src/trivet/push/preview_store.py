@@ -20,6 +20,7 @@ from trivet.push.settings import CONVERGE_HINT, FILE
 DIRECTORY = Path("/srv/trivet/previews")
 """Only root and the ``git`` account can enter it."""
 UNAPPROVED, QUEUED, DEPLOYING, LIVE, FAILED = "unapproved", "queued", "deploying", "live", "failed"
+DEACTIVATED = "deactivated"
 _READABLE = 0o644
 
 

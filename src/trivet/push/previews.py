@@ -19,18 +19,21 @@ from trivet.errors import InputError, TrivetError
 from trivet.model.previews import preview_name, preview_number
 from trivet.push.merge import Branches, LineCallback
 from trivet.push.preview_page import page_path
-from trivet.push.preview_store import DEPLOYING, FAILED, LIVE, QUEUED, UNAPPROVED, Preview, PreviewStore
+from trivet.push.preview_store import DEACTIVATED, DEPLOYING, FAILED, LIVE, QUEUED, UNAPPROVED, Preview, PreviewStore
 from trivet.push.pull_requests import COMMIT, ApiError, PullRequest, PullRequests, RateLimited, Status
 from trivet.push.settings import Project
 
 PREVIEW_REFS = "refs/previews/"
 FETCH_PAUSES_SECONDS = (0, 2, 8)
 """A request's ref may be updated a moment after the API reports its new commit."""
+_LIVE_MESSAGE = "Live at {}"
 _STATUSES = {
     UNAPPROVED: Status.PENDING,
     QUEUED: Status.PENDING,
     DEPLOYING: Status.RUNNING,
     LIVE: Status.SUCCESS,
+    # The commit was deployed, so its status must not block a merge.
+    DEACTIVATED: Status.SUCCESS,
     FAILED: Status.FAILED,
 }
 
@@ -39,6 +42,8 @@ class Environments(Protocol):
     """The branch environments of one project."""
 
     def exists(self, branch: str) -> bool: ...
+
+    def is_deactivated(self, branch: str) -> bool: ...
 
     def is_busy(self, branch: str) -> bool:
         """Return whether a push or another activity is running."""
@@ -170,14 +175,19 @@ class PreviewUpdater:
 
     def _plan(self, preview: Preview, *, retry: bool) -> None:
         """Decide and report a preview's state. One that is still ``deploying`` was interrupted."""
-        deleted = preview.state == LIVE and not self.environments.exists(preview.name)
+        was_deployed = preview.state in (LIVE, DEACTIVATED)
+        deleted = was_deployed and not self.environments.exists(preview.name)
         if deleted:
             preview.url = ""
         if preview.fork and preview.approved != preview.commit:
             command = f"trivet environment preview approve {preview.name} {preview.commit}"
             self._set_state(preview, UNAPPROVED, f"A fork needs approval: {command}")
-        elif (preview.state == FAILED and not retry) or (preview.state == LIVE and not deleted):
-            self._set_state(preview, preview.state, preview.message)
+        elif preview.state == FAILED and not retry:
+            self._set_state(preview, FAILED, preview.message)
+        elif was_deployed and self.environments.is_deactivated(preview.name):
+            self._set_state(preview, DEACTIVATED, f"Deactivated: trivet environment activate {preview.name}")
+        elif was_deployed and not deleted:
+            self._set_state(preview, LIVE, _LIVE_MESSAGE.format(preview.url))
         elif self.environments.has_room_for(preview.name):
             self._set_state(preview, QUEUED, "Queued")
         else:
@@ -201,7 +211,7 @@ class PreviewUpdater:
 
             try:
                 preview.url = self.environments.deploy(preview, log)
-                state, message = LIVE, f"Live at {preview.url}"
+                state, message = LIVE, _LIVE_MESSAGE.format(preview.url)
             except Exception as error:  # Otherwise every update would build this commit again.
                 if not isinstance(error, TrivetError):
                     traceback.print_exc()
@@ -246,7 +256,7 @@ class PreviewUpdater:
 
     def _cancel(self, preview: Preview) -> None:
         """End the status of a commit that will not be deployed. The API may no longer have the commit."""
-        if preview.reported and preview.state not in (LIVE, FAILED):
+        if preview.reported and preview.state not in (LIVE, DEACTIVATED, FAILED):
             with suppress(ApiError):
                 self._send_status(preview, Status.CANCELED, "Not deployed")
 

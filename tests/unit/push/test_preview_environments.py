@@ -129,3 +129,13 @@ def test_commands_connect_update_approve_and_list(
         fake.open(5, "c" * 40, fork=True)
         fake.failures.append(("POST", (403, {}, "")))
         assert run("update").exit_code == 1
+
+
+def test_update_with_retry_fails_if_a_deploy_fails(monkeypatch: pytest.MonkeyPatch) -> None:
+    item = {"name": "pr-1", "target": "main", "commit": "a" * 40, "state": "failed", "message": ""}
+    monkeypatch.setattr("trivet.cli.preview.forward_to_grid", lambda *_: None)
+    monkeypatch.setattr("trivet.api.Previews.update", lambda *_, **_options: {"previews": [item], "problems": []})
+    for state, options, code in (("failed", [], 0), ("failed", ["--retry"], 1), ("live", ["--retry"], 0)):
+        item["state"] = state
+        result = CliRunner().invoke(app, ["preview", "update", *options])
+        assert result.exit_code == code and state in result.stdout

@@ -46,10 +46,14 @@ class Environments:
     running: dict[str, str] = field(default_factory=dict)
     built: list[str] = field(default_factory=list)
     busy: set[str] = field(default_factory=set)
+    deactivated: set[str] = field(default_factory=set)
     before_change: Callable[[], None] = lambda: None
 
     def exists(self, branch: str) -> bool:
         return branch in self.running
+
+    def is_deactivated(self, branch: str) -> bool:
+        return branch in self.deactivated
 
     def is_busy(self, branch: str) -> bool:
         return branch in self.busy
@@ -372,3 +376,14 @@ def test_reserves_the_names_of_previews_only_where_they_are_on(tmp_path: Path) -
     check_not_reserved("shop", "pr-1-fix", file)
     with pytest.raises(InputError, match="pr-1 is reserved"):
         check_not_reserved("shop", "pr-1", file)
+
+
+def test_reports_a_deactivated_preview_without_deploying_it(shop: Shop, fake: FakeService) -> None:
+    commit = shop.push(1, "first")
+    shop.update()
+    for deactivated, state, message in (({"pr-1"}, "deactivated", "Deactivated"), (set(), "live", "Live at https")):
+        shop.environments.deactivated = deactivated
+        shop.update(retry=True)
+        assert (preview := shop.store.find(1)) is not None and preview.state == state
+        assert fake.statuses[-1]["description"].startswith(message) and fake.states(commit)[-1] == "success"
+    assert shop.environments.built == ["first"]
