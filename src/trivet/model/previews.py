@@ -59,7 +59,7 @@ def parse_previews(value: Any, origin: str, where: str) -> PreviewSettings | Non
     host = (match["web"] or match["ssh"] or match["scp"]).lower()
     service = str(given.get("service") or _SERVICE_BY_HOST.get(host))
     if service not in (GITHUB, GITLAB):
-        raise InputError(f"{where}.service must say what {host} runs: {GITHUB} or {GITLAB}")
+        raise InputError(f"{where}.service must specify what {host} runs: {GITHUB} or {GITLAB}")
     default = "api.github.com" if host == "github.com" else f"{host}/api/{'v3' if service == GITHUB else 'v4'}"
     api = str(given.get("api") or f"https://{default}").rstrip("/")
     if not _API.fullmatch(api):

@@ -42,7 +42,7 @@ def test_derives_the_api_from_the_origin(origin: str, previews: Any, expected: s
     ("origin", "previews", "error"),
     [
         ("", True, "needs the project's origin"),
-        ("git@git.example:a/b.git", True, "must say what git.example runs"),
+        ("git@git.example:a/b.git", True, "must specify what git.example runs"),
         (GITHUB, "yes", "must be true, false"),
         (GITHUB, {"token": "x"}, "no keys other than"),
         (GITHUB, {"api": "http://git.example"}, "must be an HTTPS URL"),
