@@ -542,6 +542,7 @@ def growth(trivet, programs, server):
         replying(programs, r"^test -e .*node\.json", Reply(code=1)),
         replying(programs, "files heal", {"pending": 0}),
         replying(programs, "wc -c", "1\n"),
+        replying(programs, "glusterd/vols", "count=1\n"),
     ):
         trivet("grow small {options} --plan --json", options=options)
         trivet("grow small {options} --yes --json", options=options)
