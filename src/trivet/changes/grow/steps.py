@@ -31,6 +31,8 @@ READY_SECONDS = 120.0
 LOCK_SECONDS = 240.0
 LOCKED = re.compile("Another transaction|Locking failed")
 POLL_SECONDS = 2.0
+DISCONNECTED = "-"
+"""What GlusterFS prints as the number of entries of a brick that is down."""
 MARKER = str(GROWING_FILE.default)
 STOP_SERVICES = """
 for unit in trivet-shared trivet-glusterfs-bricks glusterd redis-sentinel redis-cache redis-session mariadb; do
@@ -89,6 +91,9 @@ class GrowSteps:
     def _copy_files(self) -> None:
         """With a quorum, a file that only the first brick has would be unavailable. Only that node has a mount yet."""
         self._discard_partial_bricks()
+        if not self._has_new_bricks():
+            # An abort compares the start of the first brick with this time.
+            self._run([self._first], "touch", MARKER)
         self._gluster("volume", "set", self._volume, "cluster.quorum-type", "none")
         self._playbook("grow/files.yml")
         self._wait(self._missing_files, COPY_SECONDS, "the shared files")
@@ -174,12 +179,22 @@ class GrowSteps:
                 self._gluster("peer", "detach", node.address, "force")
 
     def _unhealed_on_first_node(self) -> str:
-        """Describe the changes that only the new bricks have, because the first one was down."""
+        """Describe the changes that only the new bricks may have, because the first one was down."""
         summary = self._gluster("volume", "heal", self._volume, "info", "summary", timeout=3600)
-        counts = re.findall(r"Total Number of entries: (\S+)", summary)
-        pending = [count for count in counts[1:] if count not in ("0", "-")]
-        # A new brick also lists what the other new one lacks, so only two connected bricks can be the sole source.
-        return f"{pending[0]} entries need healing" if len(pending) == 2 else ""
+        first, *new = re.findall(r"Total Number of entries: (\S+)", summary) or [DISCONNECTED]
+        if first == DISCONNECTED:
+            raise ChangeHalted(f"the brick of {self._first.name} is down: run `systemctl restart glusterd` there")
+        pending = [count for count in new if count not in ("0", DISCONNECTED)]
+        if not self._run([self._first], "find", f"/run/gluster/vols/{self._volume}", "-type", "f", "-newer", MARKER)[0]:
+            # The brick ran throughout. A new brick also lists what the other new one lacks, so one list means nothing.
+            return f"{pending[0]} entries need healing" if len(pending) == len(self._new) else ""
+        if DISCONNECTED in new:
+            name = self._plan.nodes[new.index(DISCONNECTED)].name
+            raise ChangeHalted(
+                f"the brick of {self._first.name} has restarted, so {name} may have files that it lacks. Start {name}, "
+                f"or accept their loss with `touch {MARKER}` on {self._first.name}"
+            )
+        return f"{pending[0]} entries need healing" if pending else ""
 
     def _revert(self) -> None:
         self.nodes = self.nodes.of(inventory.remove_nodes(self.nodes.environment, self._plan))
