@@ -143,13 +143,17 @@ def test_follows_a_log_through_rotation_and_bursts(tmp_path: Path) -> None:
     assert tail.read(log) == "d"
 
 
-def test_truncates_the_slow_log_and_ignores_symlinks_and_pipes(tmp_path: Path) -> None:
+def test_truncates_the_slow_log_and_refuses_symlinks_and_pipes(tmp_path: Path) -> None:
     log, tail = tmp_path / "slow.log", Tail(truncate_at=4)
     tail.read(log)
     log.write_text("12345")
     assert (tail.read(log), log.read_text()) == ("12345", "")
     os.mkfifo(tmp_path / "pipe")
-    assert Tail().read(tmp_path / "pipe") == ""
+    with pytest.raises(AgentError, match="not a regular file"):
+        Tail().read(tmp_path / "pipe")
+    (tmp_path / "directory").symlink_to(tmp_path)
+    with pytest.raises(NotADirectoryError):
+        Tail().read(tmp_path / "directory" / "slow.log")
     (tmp_path / "link").symlink_to(log)
     with pytest.raises(OSError, match="symbolic"):
         Tail().read(tmp_path / "link")

@@ -189,14 +189,14 @@ def _rotated_files(path: Path, since: float) -> list[Path]:
     return [path.with_name(name) for age, _, name in sorted(found) if -age >= since]
 
 
-def open_log(path: Path) -> int:
+def open_log(path: Path, access: int = os.O_RDONLY) -> int:
     """Open only a regular file, and follow no symlink: the agent is root, and the application controls the path."""
     directory = os.open(path.anchor or ".", os.O_PATH)
     try:
         for name in path.parent.parts:
             parent, directory = directory, os.open(name, os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW, dir_fd=directory)
             os.close(parent)
-        handle = os.open(path.name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=directory)
+        handle = os.open(path.name, access | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=directory)
     finally:
         os.close(directory)
     if not stat.S_ISREG(os.fstat(handle).st_mode):

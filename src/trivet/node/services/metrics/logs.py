@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import logging
 import os
-import stat
 import time
 from collections.abc import Callable
 from itertools import islice
@@ -15,6 +14,7 @@ from typing import NoReturn
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import instance
+from trivet.node.services.application.log_file import open_log
 from trivet.node.services.application.logs import app_log_directories
 from trivet.node.services.metrics.details import open_details
 from trivet.node.services.metrics.errors import parse_errors
@@ -43,16 +43,14 @@ class Tail:
         self._offset = 0
 
     def read(self, path: Path) -> str:
-        """Return the new text. Anything but a regular file is ignored, because the application controls the path."""
-        access = os.O_RDONLY if self._truncate_at is None else os.O_RDWR
+        """Return the new text. A symlink in the path, or anything but a regular file, is an error."""
         try:
-            handle = os.open(path, access | os.O_NOFOLLOW | os.O_NONBLOCK)
+            handle = open_log(path, os.O_RDONLY if self._truncate_at is None else os.O_RDWR)
         except FileNotFoundError:
             self._file, self._offset = (path, 0), 0
             return ""
         try:
-            status = os.fstat(handle)
-            return self._read_chunk(handle, path, status) if stat.S_ISREG(status.st_mode) else ""
+            return self._read_chunk(handle, path, os.fstat(handle))
         finally:
             os.close(handle)
 
