@@ -16,6 +16,22 @@
           + ((cache_enabled | bool) | ternary(cache_packages, []))) | unique | sort }}
     base_package_files_of_roles: "{{ search_package_files }}"
   tasks:
+    # After a power loss during an installation, apt refuses to install anything else. dpkg alone cannot finish packages
+    # whose dependencies are missing, and apt needs the file of a half-installed local package.
+    - name: Complete an interrupted package installation
+      trivet.commerce.command:
+        script: |
+          test -n "$(ls -A /var/lib/dpkg/updates; dpkg --audit)" || exit 0
+          export DEBIAN_FRONTEND=noninteractive LC_ALL=C
+          set --
+          for file in /var/cache/trivet/*.deb; do
+            ! dpkg-deb --fsys-tarfile "$file" >/dev/null 2>&1 || set -- "$@" "$file"
+          done
+          dpkg --configure --pending >/dev/null 2>&1
+          apt-get --quiet=2 --yes --no-remove --fix-broken --option DPkg::Lock::Timeout=300 install "$@" && echo completed
+      register: grow_packages
+      changed_when: grow_packages.stdout | length > 0
+
     - name: Gather node facts
       trivet.commerce.node_facts:
         packages: true

@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from tests.failures.commands import Run, describe_failures, incus, on
+from tests.failures.commands import Run, describe_failures, incus
 from tests.grow.server import STEPS, Server
 from tests.labs import wait_until_healthy
 from trivet.containers import instances
@@ -31,17 +31,16 @@ def test_the_shop_serves_and_the_growth_is_finished(server: Server) -> None:
             time.sleep(OFF_SECONDS)
             served[step] = subprocess.run(health_page).returncode == 0
             instances.start(name)
-            on(name, "until systemctl is-active --quiet ssh; do sleep 1; done")
             # A step that did not need the node has ended. The run is then stopped at the next one.
             run.process.terminate()
             if run.ended() == 0:
                 return
-            print(run.error)
+            print(f"{step}: {run.error}")
             run = Run("grow", server.env, "--resume", "--yes")
         assert run.ended() == 0, run.error
 
     print(describe_failures(server.under_load(grow_with_power_cuts)))
     assert served == dict.fromkeys(STEPS, True)
-    assert server.status_variable(0, "wsrep_cluster_weight") == "3"
     wait_until_healthy(server.env)
+    assert server.status_variable(0, "wsrep_cluster_weight") == "3"
     server.assert_equal_bricks()

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
 COPY_SECONDS = 24 * 3600.0
 """The limit for copying the database or the files."""
 READY_SECONDS = 120.0
+REJOIN_SECONDS = 600.0
 LOCK_SECONDS = 240.0
 LOCKED = re.compile("Another transaction|Locking failed")
 POLL_SECONDS = 2.0
@@ -51,6 +52,7 @@ class GrowSteps:
         self._plan = plan
         self._owner = owner
         self._log = log
+        self._has_begun = False
         self._first = nodes.environment.nodes[0]
         self._volume = nodes.environment.terms[files.VOLUME]
         self._new_bricks = [f"{node.address}:{nodes.environment.terms[files.BRICK]}" for node in plan.nodes]
@@ -70,7 +72,17 @@ class GrowSteps:
             Step.DETACH: self._detach,
             Step.REVERT: self._revert,
         }
+        if not self._has_begun and step in self._plan.steps and step is not Step.HEALTH:
+            self._wait_for_members(self._plan.steps[: self._plan.steps.index(step)])
+        self._has_begun = True
         special.get(step, lambda: self._playbook(f"grow/{step}.yml"))()
+
+    def _wait_for_members(self, finished: Sequence[Step]) -> None:
+        """Wait for the services of an earlier run, because a new node may still be booting."""
+        if Step.DATABASE in finished:
+            self._playbook("grow/rejoin.yml", grow_finished_steps=[step.value for step in finished])
+        if Step.FILES in finished:
+            self._wait(self._heal, REJOIN_SECONDS, "the bricks to heal")
 
     def _add_to_inventory(self) -> None:
         self._run([self._first], "touch", MARKER)
@@ -115,13 +127,18 @@ class GrowSteps:
     def _missing_files(self) -> str:
         """Heal, and then count: no pending heal alone would also describe a brick that was never marked as empty."""
         self._run(self.nodes.environment.nodes, "systemctl", "is-active", "glusterd")
+        if problem := self._heal():
+            return problem
+        before, copies, after = (self._count_files(nodes) for nodes in ([self._first], self._new, [self._first]))
+        missing = min(*before, *after) - min(copies)
+        return f"a new node lacks {missing} files" if missing > 0 else ""
+
+    def _heal(self) -> str:
         try:
             self.nodes.agent(self._first, "files", "heal", "--timeout", "30", timeout=300)
         except RemoteError as error:
             return error.message
-        before, copies, after = (self._count_files(nodes) for nodes in ([self._first], self._new, [self._first]))
-        missing = min(*before, *after) - min(copies)
-        return f"a new node lacks {missing} files" if missing > 0 else ""
+        return ""
 
     def _count_files(self, nodes: Sequence[Node]) -> list[int]:
         script = 'find "$1" -ignore_readdir_race -path "$1/.glusterfs" -prune -o -printf . | wc -c'
@@ -221,11 +238,11 @@ class GrowSteps:
                 raise ChangeHalted(f"{result.node}: {command[0]}: {result.error or result.output or result.reason}")
         return [result.output for result in results]
 
-    def _playbook(self, playbook: str) -> None:
+    def _playbook(self, playbook: str, **variables: object) -> None:
         run_playbook(
             self.nodes.environment,
             playbook,
-            variables={"trivet_growing": True},
+            variables={"trivet_growing": True, **variables},
             listener=log_roles(lambda role: self._log("all", role)),
             interruptible=False,
             timeout=COPY_SECONDS,
