@@ -26,7 +26,7 @@ def machine(request: pytest.FixtureRequest) -> Iterator[Machine]:
             machine.start(SIZES["6"])
             yield machine
             failed = request.session.testsfailed or request.session.exitstatus == pytest.ExitCode.INTERRUPTED
-            if not failed:
+            if not failed and "TRIVET_VM_DIRECTORY" in os.environ:
                 machine.shut_down()
         finally:
             try:

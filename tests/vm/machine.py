@@ -33,11 +33,13 @@ KERNEL_OPTIONS = (
 TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x0002, 0x1000
 
 
-def wait_until(condition: Callable[[], object], description: str) -> None:
-    deadline = time.monotonic() + TIMEOUT_SECONDS
+def wait_until(
+    condition: Callable[[], object], description: str, seconds: float = TIMEOUT_SECONDS, pause_seconds: float = 5
+) -> None:
+    deadline = time.monotonic() + seconds
     while not condition():
         assert time.monotonic() < deadline, f"timed out waiting until {description}"
-        time.sleep(5)
+        time.sleep(pause_seconds)
 
 
 @contextmanager
@@ -75,6 +77,8 @@ class Machine:
         self.ssh_config.write_text(
             f"IdentityFile {directory}/key\nUserKnownHostsFile {directory}/known_hosts\n"
             "StrictHostKeyChecking accept-new\nBatchMode yes\n"
+            # The default key exchange is slow under emulation, and Trivet allows five seconds to connect.
+            "KexAlgorithms curve25519-sha256\n"
         )
         user = {
             "name": LOGIN,

@@ -16,12 +16,18 @@ import pytest
 
 from tests.vm.machine import ADDRESS, GATEWAY, LOGIN, NAME, VOLUME, Machine, wait_until
 from trivet.machines.lab.search_packages import SEARCH_DIRECTORY
-from trivet.model.size import SIZES
+from trivet.model.size import SIZES, scaled
 from trivet.paths import shop_directory
 
 DOMAIN = "shop.example"
 EMULATION_TIMEOUTS = {
     "ansible_ssh_timeout": 300,
+    "agent_watchdog_seconds": 300,
+    "agent_heal_watchdog_seconds": 600,
+    # A health check takes seconds here. At the default rate, checks would overload the services that they query.
+    "agent_heal_pulse_seconds": 60,
+    "agent_heal_look_seconds": 300,
+    "haproxy_health_check_timeout_seconds": 60,
     "files_start_timeout_seconds": 900,
     "search_start_timeout_seconds": 1800,
 }
@@ -34,9 +40,9 @@ def trivet(*arguments: object, check: bool = True) -> subprocess.CompletedProces
     return result
 
 
-def converge(inventory: Path) -> list[str]:
+def converge(inventory: Path, *options: str) -> list[str]:
     """Return the tasks that changed something."""
-    *events, summary = map(json.loads, trivet("converge", inventory, "--full", "--json").stdout.splitlines())
+    *events, summary = map(json.loads, trivet("converge", inventory, *options, "--json").stdout.splitlines())
     tasks = [event["task"] for event in events if event.get("state") == "changed"]
     # Only the summary counts the changes of no_log tasks.
     return tasks or ["a no_log task"] * summary["changed"]
@@ -49,7 +55,8 @@ def wait_until_healthy(inventory: Path) -> None:
             print(result.stdout, result.stderr)
         return result.returncode == 0
 
-    wait_until(is_healthy, "the environment is healthy")
+    # Each failed attempt collects all facts, which loads the machine.
+    wait_until(is_healthy, "the environment is healthy", seconds=900, pause_seconds=20)
 
 
 class Client:
@@ -94,6 +101,19 @@ def inventory(machine: Machine) -> Path:
     return directory
 
 
+@pytest.fixture(scope="module")
+def converged(inventory: Path) -> Path:
+    converge(inventory, "--full")
+    return inventory
+
+
+@pytest.fixture(scope="module")
+def deployed(converged: Path) -> Path:
+    wait_until_healthy(converged)
+    trivet("deploy", converged, shop_directory(), "--yes")
+    return converged
+
+
 def test_boots_like_a_cloud_server(machine: Machine) -> None:
     assert machine.run("systemd-detect-virt") == "qemu"
     assert machine.run("uname --kernel-release").endswith("-cloud-amd64")
@@ -103,22 +123,21 @@ def test_boots_like_a_cloud_server(machine: Machine) -> None:
     assert machine.run(f"findmnt --noheadings --output SOURCE {VOLUME}") == "/dev/vdb"
 
 
-def test_converge_sets_up_the_clock_and_the_kernel(machine: Machine, inventory: Path) -> None:
-    converge(inventory)
+@pytest.mark.usefixtures("converged")
+def test_converge_sets_up_the_clock_and_the_kernel(machine: Machine) -> None:
     assert machine.run("systemctl is-active chrony") == "active"
     assert machine.run("sysctl --values vm.swappiness kernel.kptr_restrict").split() == ["10", "2"]
 
 
-def test_second_converge_changes_nothing(inventory: Path) -> None:
-    assert converge(inventory) == []
+def test_second_converge_changes_nothing(converged: Path) -> None:
+    assert converge(converged, "--full") == []
 
 
-def test_deployed_shop_takes_orders(machine: Machine, inventory: Path) -> None:
-    trivet("deploy", inventory, shop_directory(), "--yes")
-    assert_serves(machine, inventory)
+def test_deployed_shop_takes_orders(machine: Machine, deployed: Path) -> None:
+    assert_serves(machine, deployed)
 
 
-def test_networkd_restart_keeps_the_gateway_address(machine: Machine, inventory: Path) -> None:
+def test_networkd_restart_keeps_the_gateway_address(machine: Machine, deployed: Path) -> None:
     # keepalived restores a deleted address, so only the kernel's events show a deletion.
     events = machine.run(
         """set -e
@@ -130,10 +149,10 @@ def test_networkd_restart_keeps_the_gateway_address(machine: Machine, inventory:
     )
     assert f"{ADDRESS}/24" in events
     assert not re.search(rf"^Deleted .* {GATEWAY}/", events, re.MULTILINE), events
-    assert_serves(machine, inventory)
+    assert_serves(machine, deployed)
 
 
-def test_reboot_keeps_the_configuration(machine: Machine, inventory: Path) -> None:
+def test_reboot_keeps_the_configuration(machine: Machine, deployed: Path) -> None:
     hosts = machine.run("cat /etc/hosts")
     assert f"{ADDRESS} {NAME}" in hosts
     # cloud-init removes this line, which shows that it has rewritten the file.
@@ -141,12 +160,19 @@ def test_reboot_keeps_the_configuration(machine: Machine, inventory: Path) -> No
     machine.reboot()
     assert machine.run("cat /etc/hosts") == hosts
     assert machine.run("sysctl --values vm.swappiness kernel.kptr_restrict").split() == ["10", "2"]
-    assert_serves(machine, inventory)
+    assert_serves(machine, deployed)
+    assert converge(deployed) == []
     assert machine.run("systemctl --failed --no-legend") == ""
-    assert converge(inventory) == []
 
 
-def test_power_cut_loses_no_acknowledged_order(machine: Machine, inventory: Path) -> None:
+def test_upscale_advises_to_resize_the_machine(inventory: Path) -> None:
+    refused = trivet("upscale", inventory, "--size", "12", "--yes", check=False)
+    assert "stop the machine, resize it, start it" in refused.stderr
+
+
+def test_power_cut_and_resize_lose_no_acknowledged_order(machine: Machine, deployed: Path) -> None:
+    buffer_pool = "mariadb --skip-column-names --execute 'SELECT @@innodb_buffer_pool_size'"
+    before = int(machine.run(buffer_pool))
     acknowledged = []
 
     def keep_ordering() -> None:
@@ -160,20 +186,12 @@ def test_power_cut_loses_no_acknowledged_order(machine: Machine, inventory: Path
             assert not ordering.done(), ordering.exception()
         finally:
             machine.cut_power()
-        machine.start(SIZES["6"])
+        # Emulated CPUs beyond the host's cores slow each other down, so add only one.
+        machine.start(scaled(SIZES["12"], 1, cpu_limit=3))
     assert isinstance(ordering.exception(), OSError | HTTPException)
-    assert_serves(machine, inventory)
+    assert_serves(machine, deployed)
     assert set(acknowledged) <= Client().orders()
-
-
-def test_resize_as_upscale_advises_for_one_node(machine: Machine, inventory: Path) -> None:
-    refused = trivet("upscale", inventory, "--size", "12", "--yes", check=False)
-    assert "stop the machine, resize it, start it" in refused.stderr
-    buffer_pool = "mariadb --skip-column-names --execute 'SELECT @@innodb_buffer_pool_size'"
-    before = int(machine.run(buffer_pool))
-    machine.shut_down()
-    machine.start(SIZES["12"])
-    wait_until_healthy(inventory)
-    converge(inventory)
-    assert_serves(machine, inventory)
+    # The node sizes its services at boot, before any converge.
     assert int(machine.run(buffer_pool)) > before
+    converge(deployed)
+    assert_serves(machine, deployed)
