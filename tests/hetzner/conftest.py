@@ -74,7 +74,7 @@ class Operator:
         return [json.loads(line) if line.startswith("{") else {"error": line} for line in lines]
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def operator() -> Iterator[Operator]:
     ground = Containers(os.environ.get("TRIVET_HETZNER_LAB", "hetzner"))
     api, port = Api(ground), 0

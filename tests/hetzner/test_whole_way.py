@@ -8,6 +8,7 @@ intermittently throughout, before or after a request takes effect.
 from __future__ import annotations
 
 import http.client
+import json
 import re
 import signal
 import socket
@@ -47,9 +48,9 @@ def on(operator: Operator, node: str, script: str) -> str:
 
 def await_health(operator: Operator) -> None:
     deadline = time.monotonic() + 300
-    while operator.start("status shop").wait(300) != 0 and time.monotonic() < deadline:
+    while (status := operator.start("status shop --fresh")).wait(300) != 0 and time.monotonic() < deadline:
         time.sleep(5)
-    assert operator.run("status shop")[0]["state"] == "healthy"
+    assert json.loads(operator.ended(status).splitlines()[-1])["state"] == "healthy"
 
 
 def assert_no_request_failed(what: str, events: list[dict[str, Any]]) -> None:
