@@ -11,7 +11,7 @@ from dataclasses import replace
 
 import pytest
 
-from tests.failures.commands import Run, healthy, incus, on, trivet
+from tests.failures.commands import Run, describe_failures, healthy, incus, on, trivet
 from tests.labs import converged
 from trivet.api import converge, measured
 from trivet.errors import InputError
@@ -94,7 +94,7 @@ def test_rollout_keeps_two_nodes_in_the_balancer(lab: Environment) -> None:
     figures = {"failed": report.total.failures, "requests": report.total.requests, "seconds": round(report.seconds)}
     print(figures)
     save_results(ResultKind.BALANCER, figures)
-    assert report.total.failures == 0, report.failures
+    assert report.total.failures == 0, describe_failures(report)
     assert (min(counts), counts[-1]) == (2, 3)
 
 
@@ -117,7 +117,7 @@ def test_dead_node_outage_stays_within_the_documented_limit(lab: Environment) ->
     figures = {"dead_seconds": outage_seconds, "promised_seconds": promised, "dead_failed": report.total.failures}
     print(figures, report.total.requests)
     save_results(ResultKind.BALANCER, figures)
-    assert outage_seconds <= promised
+    assert outage_seconds <= promised, f"requests failed in seconds {failing}\n{describe_failures(report)}"
 
 
 @pytest.mark.piece(number=3)
@@ -127,7 +127,7 @@ def test_replacing_a_node_fails_no_request(lab: Environment) -> None:
         assert nodes_up(lab) == 3
 
     report = under_load(lab, work)
-    assert report.total.failures == 0, report.failures
+    assert report.total.failures == 0, describe_failures(report)
 
 
 @pytest.mark.piece(number=3)
@@ -140,4 +140,4 @@ def test_web_node_scales_out_and_in_and_reaches_the_shop_through_the_balancer(la
         trivet("web", "scale-in", lab.label, "--web", "1", "--yes")
 
     report = under_load(lab, work)
-    assert report.total.failures == 0, report.failures
+    assert report.total.failures == 0, describe_failures(report)
