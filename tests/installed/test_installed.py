@@ -79,9 +79,14 @@ def assert_push_deploys(lab: LabState, folder: Path, words: str) -> None:
     assert {on(node.name, read).strip() for node in lab.nodes} == {words}
 
 
+def changed_tasks(output: str) -> str:
+    """Return the tasks in the output of ansible-playbook that changed a host."""
+    return "\n".join(task for task in output.split("\n\n") if "\nchanged: " in task)
+
+
 def test_pip_installation_sets_up_the_lab(operator: Operator, lab: LabState, tmp_path: Path) -> None:
     assert_push_deploys(lab, tmp_path, "by pip")
-    operator.run("trivet", "status", NAME)
+    operator.run("trivet", "status", NAME, "--fresh")
 
 
 def test_collection_changes_nothing_on_converged_nodes(operator: Operator, lab: LabState, tmp_path: Path) -> None:
@@ -97,6 +102,6 @@ def test_collection_changes_nothing_on_converged_nodes(operator: Operator, lab: 
     )
     changed = {host: int(count) for host, count in CHANGED.findall(output)}
     assert lab.builder is not None and changed.pop(lab.builder.name) > 0
-    assert changed == {node.name: 0 for node in lab.nodes}, output[-4000:]
+    assert changed == {node.name: 0 for node in lab.nodes}, changed_tasks(output)
     assert_push_deploys(lab, tmp_path, "by the collection")
-    operator.run("trivet", "status", NAME)
+    operator.run("trivet", "status", NAME, "--fresh")
