@@ -412,6 +412,15 @@ def test_single_node_needs_no_serving_peer() -> None:
     assert repair_actions(views.view(views.database_down(views.healthy(1), "n1"), "n1")) == {(START, ("mariadb",))}
 
 
+@pytest.mark.parametrize(
+    ("nodes", "error", "checks"),
+    [(3, "it did not end in 3.0 s", 4), (1, "it did not end in 3.0 s", 12), (1, "nothing is listening", 4)],
+)
+def test_single_node_waits_longer_for_a_service_that_may_be_slow(nodes, error, checks) -> None:
+    cluster = views.change(views.healthy(nodes), "n1", "search", error=error)
+    assert [item.looks for item in symptoms(views.view(cluster, "n1")) if item.problem == "hangs"] == [checks]
+
+
 def test_restarts_brick_self_heal_daemon_and_mount() -> None:
     cluster = views.healthy()
     for facts in ({"brick_online": False}, {"self_heal_online": False}):

@@ -19,13 +19,18 @@ from trivet.node.health.facts import NodeFacts
 DOWN_CHECKS = 2
 """systemd restarts a crashed unit within seconds, so the agent handles only units that stay down."""
 HUNG_CHECKS = 4
+SINGLE_NODE_TIMEOUT_CHECKS = 12
+"""An overloaded service times out too, and killing the only one would turn a slow shop into an outage."""
 TRANSIENT_CHECKS = 6
 """For problems that often resolve themselves, such as a member that rejoins or a limit that a run is about to lift."""
 OUTAGE_CHECKS = 3
 DOWN = ("inactive", "failed")
+TIMEOUT_ERROR = re.compile(
+    r"timed out|did not end in|still hangs|no answer in|no response from .* within|Resource temporarily unavailable"
+)
 UNRESPONSIVE_ERROR = re.compile(
-    r"timed out|did not end in|still hangs|no answer in|ERROR 20\d\d|refuses connections|nobody listens|not mounted"
-    r"|no response from .* within|nothing is listening|connection closed by|Resource temporarily unavailable"
+    TIMEOUT_ERROR.pattern
+    + r"|ERROR 20\d\d|refuses connections|nobody listens|not mounted|nothing is listening|connection closed by"
     r"|closed the connection|closed connection|reset by peer|Connection failed|Transport endpoint is not connected"
 )
 """Matches the errors of a service that is running but not responding. Other errors (too many connections, a full disk,
@@ -118,6 +123,8 @@ def hung(
     if error is None or not UNRESPONSIVE_ERROR.search(error) or any(view.state(unit) != "active" for unit in units):
         return
     elsewhere = view.served_elsewhere(serves)
+    if len(view.config.members) == 1 and TIMEOUT_ERROR.search(error):
+        looks = max(looks, SINGLE_NODE_TIMEOUT_CHECKS)
     unit = units[0]
     yield Symptom(
         service=service,
