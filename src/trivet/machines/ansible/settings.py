@@ -26,9 +26,10 @@ INVENTORY_PLUGINS = (
 VARS_PLUGINS = ("trivet.commerce.former_names", "trivet.commerce.preload")
 
 SSH_ARGUMENTS = (
-    "-o ControlMaster=auto -o ControlPersist=120s -o PreferredAuthentications=publickey -o RequestTTY=no "
-    + " ".join(UNATTENDED_SSH)
+    "-o ControlMaster=auto -o ControlPersist=120s -o ServerAliveInterval=10 -o ServerAliveCountMax=9 "
+    "-o PreferredAuthentications=publickey -o RequestTTY=no " + " ".join(UNATTENDED_SSH)
 )
+"""Without keepalives, a task on a machine that has lost power would wait for hours."""
 MAX_SOCKET_DIRECTORY_LENGTH = 75
 """A socket path is limited to 107 characters, and Ansible and OpenSSH append up to 30."""
 QUIET = {"ANSIBLE_VERBOSITY": "0", "ANSIBLE_DEBUG": "False"}
