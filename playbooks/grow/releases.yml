@@ -19,6 +19,12 @@
       loop_control:
         loop_var: grow_role
 
+    # Its settings may depend on the number of nodes.
+    - name: Update the application
+      ansible.builtin.include_role:
+        name: "{{ trivet_application.role }}"
+      when: trivet_application.role is defined
+
     - name: Restart the healer
       ansible.builtin.include_role:
         name: trivet.commerce.agent
