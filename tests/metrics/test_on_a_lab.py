@@ -19,6 +19,7 @@ from tests.metrics.traffic import WITH_ALERTS, alerts, clear_alerts, customers, 
 from tests.templates.edge import until
 from trivet.api import load_environment, measured
 from trivet.model import Environment
+from trivet.operations.runs import runs
 from trivet.operations.metrics import query
 
 LAB = "measured"
@@ -119,6 +120,7 @@ def test_machine_that_does_not_boot_is_removed_and_not_retried_immediately(lab: 
             assert scaling.ended() == 2 and "its machines were removed" in scaling.error + str(scaling.events)
         assert {status for status, _, _ in answers} == {200}
         assert incus("list", name, "--format=csv") == "" and healthy(LAB)
+        assert all(run.over for run in runs(lab, 20)), "an unfinished run would block deploys"
         eventually(lambda: "the next one waits" in trivet("web", "autoscale", LAB).stdout, 180)
     finally:
         settings.write_text(SETTINGS)

@@ -96,6 +96,7 @@ def autoscale(
             reason = error.message.partition(" (the other nodes")[0]
             listener(Noted(f"removing the new machines: {reason}"))
             _remove_new_machines(load_environment(str(environment.inventory)), plan.names, listener)
+            ScaleOut(environment, difference).abort(plan)
             raise ChangeHalted(
                 f"the scale-out failed, and its machines were removed: {reason}",
                 f"trivet activity runs {environment.label}",

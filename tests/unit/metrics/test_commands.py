@@ -130,7 +130,8 @@ def test_no_machine_is_removed_while_another_run_has_the_lease(holder, removed, 
         raise ChangeHalted("the lease was lost")
 
     shop, deleted, plan = replace(environment(), inventory=tmp_path), [], SimpleNamespace(names=("web-1",), refusals=())
-    monkeypatch.setattr(autoscale, "ScaleOut", lambda *_: SimpleNamespace(plan=lambda: plan))
+    aborted = []
+    monkeypatch.setattr(autoscale, "ScaleOut", lambda *_: SimpleNamespace(plan=lambda: plan, abort=aborted.append))
     monkeypatch.setattr(autoscale, "reported", halt)
     monkeypatch.setattr(autoscale, "load_environment", lambda _: shop)
     monkeypatch.setattr(autoscale, "lease_holder", lambda _: holder)
@@ -139,4 +140,4 @@ def test_no_machine_is_removed_while_another_run_has_the_lease(holder, removed, 
     )
     with pytest.raises(ChangeHalted, match="the lease was lost"):
         autoscale.autoscale(shop, SimpleNamespace(wanted=1, web_nodes=0))
-    assert deleted == removed
+    assert deleted == removed and aborted == [plan] * len(removed)

@@ -259,6 +259,15 @@ class ScaleOut(_Scaling):
         self._size = size or environment.size
         self._given = dict(given or {})
 
+    def abort(self, plan: ScalePlan) -> None:
+        """Close the journal of a failed scale-out whose machines were removed. An open one would block deploys."""
+        with self._connected() as nodes, self._lease(nodes, plan):
+            copies = NodeJournals(nodes)
+            for item in unfinished_changes(copies):
+                change = item["change"]
+                if change.get("kind") == SCALE_OUT and set(change.get("nodes", ())) == set(plan.names):
+                    Journal.reopen(self._environment.label, item["id"], copies).write("aborted", by=self._owner)
+
     def _build_plan(self, record: WebNodeRecord) -> ScalePlan:
         plan = plan_scale_out(self._environment, record, self._count, self._size, self._given)
         size_named(self._size)
