@@ -19,8 +19,8 @@ from tests.metrics.traffic import WITH_ALERTS, alerts, clear_alerts, customers, 
 from tests.templates.edge import until
 from trivet.api import load_environment, measured
 from trivet.model import Environment
-from trivet.operations.runs import runs
 from trivet.operations.metrics import query
+from trivet.operations.runs import runs
 
 LAB = "measured"
 SETTINGS = f"""{WITH_ALERTS}php_fpm_max_children: 16
