@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Production on one server, and its growth to three: `bin/test grow`."""
+"""Production on one server, and its growth to three: `bin/test grow`. With TRIVET_MAGENTO, that of a real Magento."""
 
 from __future__ import annotations
 
+import os
 import shutil
+from pathlib import Path
 
 import pytest
 
@@ -15,23 +17,29 @@ from trivet.machines.lab import LabState
 from trivet.paths import labs_directory, shop_directory
 
 LAB = "growing"
+collect_ignore = [
+    path.name
+    for path in Path(__file__).parent.glob("test_*.py")
+    if (path.name == "test_magento.py") != bool(os.environ.get("TRIVET_MAGENTO"))
+]
 
 
 @pytest.fixture(scope="module")
-def server() -> Server:
-    """A deployed shop with the page cache and RabbitMQ."""
+def machines() -> Server:
+    """Three fresh machines, and no inventory yet."""
     trivet("lab", "down", LAB)
     shutil.rmtree(journals_directory(LAB), ignore_errors=True)
     trivet("lab", "up", LAB, "--like", "production", timeout=1800)
-    lab = LabState.load(LAB)
     # The nodes get the names of the lab's machines.
-    inventory = labs_directory() / LAB / "own" / LAB
-    options = ("--shop", "demo", "--domain", "shop.example", "--search-packages", "/var/cache/trivet/search")
-    trivet("init", str(inventory), "--node", lab.nodes[0].address, "--key", str(lab.ssh_key), *options)
-    with (inventory / "group_vars" / "all" / "environment.yml").open("a") as settings:
-        settings.write(f"ansible_ssh_common_args: -o UserKnownHostsFile={lab.ssh_key.with_name('known_hosts')}\n")
-        settings.write("cache_enabled: true\nrabbitmq_enabled: true\n")
-    trivet("converge", str(inventory), timeout=1800)
-    wait_until_healthy(str(inventory))
-    trivet("deploy", str(inventory), str(shop_directory()), "--yes")
-    return Server(lab, inventory)
+    return Server(LabState.load(LAB), labs_directory() / LAB / "own" / LAB)
+
+
+@pytest.fixture(scope="module")
+def server(machines: Server) -> Server:
+    """A deployed shop with the page cache and RabbitMQ."""
+    trivet(*machines.init, "--shop", "demo")
+    machines.add_settings("cache_enabled: true", "rabbitmq_enabled: true")
+    trivet("converge", machines.env, timeout=1800)
+    wait_until_healthy(machines.env)
+    trivet("deploy", machines.env, str(shop_directory()), "--yes")
+    return machines

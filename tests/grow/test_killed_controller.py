@@ -24,7 +24,7 @@ def kill(server: Server, run: Run) -> None:
 
 
 def test_an_abort_returns_to_one_node_although_a_new_one_is_off(server: Server) -> None:
-    before = {path: path.read_bytes() for path in server.inventory.rglob("*.yml")}
+    files, variables = set(server.inventory.rglob("*.yml")), server.load().variables
 
     def grow_and_abort() -> None:
         run = Run(*server.grow)
@@ -40,9 +40,7 @@ def test_an_abort_returns_to_one_node_although_a_new_one_is_off(server: Server) 
     print(describe_failures(server.under_load(grow_and_abort)))
     incus("delete", "--force", *server.names[1:])
     wait_until_healthy(server.env)
-    assert server.load().gateways == () and {path.name for path in server.inventory.rglob("*.yml")} == {
-        path.name for path in before
-    }
+    assert (set(server.inventory.rglob("*.yml")), server.load().variables) == (files, variables)
     assert server.status_variable(0, "wsrep_cluster_size") == "1"
 
 

@@ -6,9 +6,8 @@ from __future__ import annotations
 import json
 import shutil
 import subprocess
-import time
 
-from tests.failures.commands import describe_failures, incus, on, trivet, trivet_json
+from tests.failures.commands import describe_failures, on, trivet, trivet_json
 from tests.grow.server import Server
 from tests.labs import wait_until_healthy
 
@@ -57,18 +56,4 @@ def test_the_outdated_inventory_is_refused(server: Server) -> None:
 
 
 def test_the_first_node_loses_power_and_no_order_is_lost(server: Server) -> None:
-    served = []
-
-    def cut_power() -> None:
-        incus("stop", "--force", server.names[0])
-        time.sleep(45)
-        served.extend(
-            subprocess.run(["curl", "-fsm10", "-o/dev/null", f"http://{address}/health_check.php"]).returncode
-            for address in server.lab.gateways
-        )
-        incus("start", server.names[0])
-        wait_until_healthy(server.env)
-
-    server.under_load(cut_power)
-    assert served == [0, 0, 0]
-    assert len({server.status_variable(node, "wsrep_cluster_conf_id") for node in range(3)}) == 1
+    server.assert_survives_the_first_node()

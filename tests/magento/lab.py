@@ -184,11 +184,15 @@ def shop_lab(
 
 
 def _write_inventory(like: Path, project: Path, kind: EnvironmentKind, stack: ExitStack) -> None:
-    """Run ``trivet init --project``, and replace preset sources by the local repository where that has the version."""
     # The lab replaces these addresses, and nothing connects to them.
     addresses = [(f"--node=192.0.2.1{node}", f"--gateway=192.0.2.2{node}") for node in range(1, kind.node_count + 1)]
     options = [option for pair in addresses for option in pair]
     trivet("init", like, "--project", project, "--release=trixie", f"--kind={kind}", f"--domain={DOMAIN}", *options)
+    use_local_packages(like, project, stack)
+
+
+def use_local_packages(like: Path, project: Path, stack: ExitStack) -> None:
+    """Replace the preset sources of an inventory by the local repository where that has the version."""
     file = like / "group_vars/all/environment.yml"
     settings = yaml.safe_load(file.read_text()) | {"rabbitmq_enabled": True}
     fits = {
