@@ -71,6 +71,19 @@ def test_ssh_never_prompts_and_has_timeouts() -> None:
     assert int(given["ServerAliveInterval"]) * int(given["ServerAliveCountMax"]) <= 15
 
 
+def test_the_timeouts_can_be_multiplied(monkeypatch) -> None:
+    monkeypatch.setenv("TRIVET_TIMEOUT_FACTOR", "20")
+    given = options(ssh_command(ENVIRONMENT.nodes[0]))
+    assert (given["ConnectTimeout"], given["ServerAliveInterval"]) == ("100", "60")
+
+
+@pytest.mark.parametrize("text", ["0", "-1", "1.5", "100", "slow", "2\n"])
+def test_an_invalid_timeout_factor_is_refused(monkeypatch, text) -> None:
+    monkeypatch.setenv("TRIVET_TIMEOUT_FACTOR", text)
+    with pytest.raises(InputError, match="from 1 to 99"):
+        ssh_command(ENVIRONMENT.nodes[0])
+
+
 def test_ssh_uses_the_inventory_options() -> None:
     variables: dict[str, Any] = {
         "ansible_ssh_private_key_file": "/keys/a key",

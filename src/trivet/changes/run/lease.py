@@ -19,6 +19,7 @@ from typing import Any, Protocol
 from trivet.containers.locks import try_lock
 from trivet.errors import LeaseHeld, RemoteError
 from trivet.machines.remote import Nodes
+from trivet.machines.remote.login import timeout_factor
 from trivet.node.health.facts import LeaseMode
 from trivet.paths import state_directory
 
@@ -112,6 +113,7 @@ class Lease:
         self._ended = threading.Event()
         self._renewal_error: str | None = None
         self._valid_until = 0.0
+        self._seconds, self._renew_seconds = LEASE_SECONDS * timeout_factor(), RENEW_SECONDS * timeout_factor()
         self._thread = threading.Thread(target=self._renew, name="lease", daemon=True)
 
     def __enter__(self) -> Lease:
@@ -122,7 +124,7 @@ class Lease:
             if not self._may_take_over:
                 raise self._held_error(self._other_votes(), refusals)
             requested_at = self._take_over(refusals)
-        self._valid_until = requested_at + LEASE_SECONDS - RENEW_SECONDS
+        self._valid_until = requested_at + self._seconds - self._renew_seconds
         self._liveness_lock.enter_context(hold_liveness_lock(self._owner))
         self._thread.start()
         return self
@@ -131,7 +133,7 @@ class Lease:
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         self._ended.set()
-        self._thread.join(timeout=RENEW_SECONDS)
+        self._thread.join(timeout=self._renew_seconds)
         self._release()
         self._liveness_lock.close()
 
@@ -163,7 +165,7 @@ class Lease:
             f"{self._label} is locked by {holder.summary}; "
             f"taking over the lease in {max(seconds_left, 0):.0f} s unless it is renewed"
         )
-        deadline = _now() + LEASE_SECONDS + 2 * RENEW_SECONDS
+        deadline = _now() + self._seconds + 2 * self._renew_seconds
         while _now() < deadline:
             time.sleep(POLL_SECONDS)
             current_votes = self._other_votes()
@@ -203,7 +205,7 @@ class Lease:
             "--purpose",
             self._purpose,
             "--seconds",
-            str(LEASE_SECONDS),
+            str(self._seconds),
             # Older agents do not accept --mode; their votes always block everything.
             *(("--mode", self._mode.value) if self._mode is not LeaseMode.HANDS_OFF else ()),
         )
@@ -217,14 +219,14 @@ class Lease:
         return None if granted > len(environment.nodes) // 2 else "; ".join(errors)
 
     def _renew(self) -> None:
-        while not self._ended.wait(RENEW_SECONDS):
+        while not self._ended.wait(self._renew_seconds):
             requested_at = _now()
             try:
                 self._renewal_error = self._request_votes()
             except Exception as error:  # keep the thread alive: check() relies on the time of the last success
                 self._renewal_error = str(error)
             if self._renewal_error is None:
-                self._valid_until = requested_at + LEASE_SECONDS - RENEW_SECONDS
+                self._valid_until = requested_at + self._seconds - self._renew_seconds
             elif (other := _majority_owner(_votes(self._nodes), self._nodes)) and other.owner != self._owner:
                 # Not an outage: another run has taken over the lease and may already be acting.
                 self._valid_until = 0.0

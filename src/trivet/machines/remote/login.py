@@ -6,6 +6,8 @@ The settings come from Ansible's connection variables, as resolved by :mod:`triv
 
 from __future__ import annotations
 
+import os
+import re
 import shlex
 from collections.abc import Sequence
 
@@ -13,6 +15,8 @@ from trivet.errors import InputError
 from trivet.model.environment import UNATTENDED_SSH, Node
 
 CONNECT_SECONDS = 5
+KEEPALIVE_SECONDS = 3
+FACTOR_VARIABLE = "TRIVET_TIMEOUT_FACTOR"
 LOGIN_SHELL = ("bash", "--login")
 """The shell for nodes that are not reached over SSH."""
 OUTPUT_MARKER = "--- trivet: the answer begins ---"
@@ -20,6 +24,14 @@ OUTPUT_MARKER = "--- trivet: the answer begins ---"
 NON_INTERACTIVE_FLAGS = ("-n", "--non-interactive")
 """sudo flags that prevent it from reading a password."""
 SUDO = ("sudo", "ansible.builtin.sudo")
+
+
+def timeout_factor() -> int:
+    """Return the factor for the timeouts of connections, remote commands and the lease. It is for slow machines."""
+    text = os.environ.get(FACTOR_VARIABLE) or "1"
+    if not re.fullmatch("[1-9][0-9]?", text):
+        raise InputError(f"{FACTOR_VARIABLE} is {text!r}; it must be a number from 1 to 99", f"unset {FACTOR_VARIABLE}")
+    return int(text)
 
 
 def ssh_command(node: Node, *overrides: str) -> list[str]:
@@ -31,8 +43,8 @@ def ssh_command(node: Node, *overrides: str) -> list[str]:
     command = [
         "ssh", "-T", *overrides, *UNATTENDED_SSH,
         "-o", "BatchMode=yes",
-        "-o", f"ConnectTimeout={CONNECT_SECONDS}",
-        "-o", "ServerAliveInterval=3", "-o", "ServerAliveCountMax=3",
+        "-o", f"ConnectTimeout={CONNECT_SECONDS * timeout_factor()}",
+        "-o", f"ServerAliveInterval={KEEPALIVE_SECONDS * timeout_factor()}", "-o", "ServerAliveCountMax=3",
         "-o", "LogLevel=ERROR",
     ]  # fmt: skip
     command += _options(node, "ansible_ssh_args")

@@ -13,6 +13,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Any
 
+from trivet.machines.remote.login import timeout_factor
 from trivet.machines.remote.result import RemoteResult
 
 OPEN_SECONDS = 10.0
@@ -93,7 +94,7 @@ class AgentSession:
         if self._process.stdin is not None and preface:
             with suppress(OSError):
                 self._process.stdin.write(preface)
-        deadline = time.monotonic() + OPEN_SECONDS
+        deadline = time.monotonic() + OPEN_SECONDS * timeout_factor()
         while (raw_line := self._read_line(deadline - time.monotonic())) is not None:
             if (message := _parse_object(raw_line)) is not None:
                 return message.get("session") == READY

@@ -18,7 +18,14 @@ from pathlib import Path
 from typing import IO, Any, TypeVar
 
 from trivet.errors import ChangeHalted, RemoteError
-from trivet.machines.remote.login import argv_with_marker, as_root_line, ssh_command, stdin_preamble, strip_banner
+from trivet.machines.remote.login import (
+    argv_with_marker,
+    as_root_line,
+    ssh_command,
+    stdin_preamble,
+    strip_banner,
+    timeout_factor,
+)
 from trivet.machines.remote.result import RemoteResult
 from trivet.machines.remote.session import AgentSession, ReconnectingSession
 from trivet.model.environment import Environment, Node
@@ -75,7 +82,7 @@ class Nodes:
 
     def send(self, node: Node, command: Sequence[str], source: Path | str, timeout: float = 60.0) -> RemoteResult:
         """Run a command on a node, with a local file or a string as its stdin."""
-        argv = self._build_argv(node, command)
+        argv, timeout = self._build_argv(node, command), timeout * timeout_factor()
         with _open_stdin(node, source) as stream:
             try:
                 # In its own session, Ctrl-C does not reach ssh and cannot interrupt a step halfway.
@@ -97,7 +104,7 @@ class Nodes:
         self, node: Node, command: Sequence[str], on_line: Callable[[str], None], timeout: float = 3600.0
     ) -> RemoteResult:
         """Run a command on a node, passing each line of its stderr to ``on_line`` as it arrives."""
-        argv = self._build_argv(node, command)
+        argv, timeout = self._build_argv(node, command), timeout * timeout_factor()
         with (
             tempfile.TemporaryFile("w+") as output,
             _open_stdin(node, "") as stream,
@@ -185,7 +192,7 @@ class Nodes:
     def run_agent(self, node: Node, arguments: Sequence[str], timeout: float = 30.0) -> RemoteResult:
         """Run ``trivet-agent`` on a node, through its session if there is one. A failure is returned, not raised."""
         session = self._sessions.get(node.name)
-        result = session.request(arguments, timeout) if session else None
+        result = session.request(arguments, timeout * timeout_factor()) if session else None
         return result or self.run(node, ["trivet-agent", *arguments], timeout)
 
     @staticmethod
