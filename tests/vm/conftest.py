@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from tests.vm.machine import Machine, network
-from trivet.model.size import SIZES
+from trivet.model.size import SIZES, scaled
 
 
 @pytest.fixture(scope="session")
@@ -23,7 +23,7 @@ def machine(request: pytest.FixtureRequest) -> Iterator[Machine]:
         machine = Machine(Path(os.environ.get("TRIVET_VM_DIRECTORY", temporary)).resolve(), tap)
         failed = True
         try:
-            machine.start(SIZES["6"])
+            machine.start(scaled(SIZES["6"], 1, cpu_limit=1))
             yield machine
             failed = request.session.testsfailed or request.session.exitstatus == pytest.ExitCode.INTERRUPTED
             if not failed and "TRIVET_VM_DIRECTORY" in os.environ:

@@ -1,5 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A virtual machine under QEMU's software emulation, on a network that reaches only this host."""
+"""A virtual machine under QEMU's software emulation, on a network that reaches only this host.
+
+Emulated Python is about fifty times slower, so the health checks alone would overload a machine with a real-time clock.
+This machine's clock counts instructions instead: it appears as a slow computer, and falls behind while it is busy.
+"""
 
 from __future__ import annotations
 
@@ -27,8 +31,6 @@ KERNEL_OPTIONS = (
     "root=/dev/vda console=ttyS0"
     # Page table isolation makes every emulated system call flush the TLB.
     " mitigations=off"
-    # systemd's default timeouts are too short for emulation on a busy host.
-    " systemd.default_timeout_start_sec=900 systemd.default_device_timeout_sec=900"
 )
 TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x0002, 0x1000
 
@@ -77,7 +79,7 @@ class Machine:
         self.ssh_config.write_text(
             f"IdentityFile {directory}/key\nUserKnownHostsFile {directory}/known_hosts\n"
             "StrictHostKeyChecking accept-new\nBatchMode yes\n"
-            # The default key exchange is slow under emulation, and Trivet allows five seconds to connect.
+            # The default key exchange is slow under emulation.
             "KexAlgorithms curve25519-sha256\n"
         )
         user = {
@@ -108,7 +110,7 @@ class Machine:
         # With cache=unsafe the host never syncs. Killing QEMU still loses whatever the guest has not flushed.
         command = f"""
             setpriv --pdeathsig KILL qemu-system-x86_64 -nodefaults -display none
-            -accel tcg,thread=multi -cpu Nehalem -smp {size.cpus} -m {size.memory_mib}
+            -accel tcg,thread=single -icount shift=0 -cpu Nehalem -smp {size.cpus} -m {size.memory_mib}
             -kernel {image}/vmlinuz -initrd {image}/initrd.img -append '{KERNEL_OPTIONS}'
             -chardev file,id=console,path={directory}/console.log,append=on -serial chardev:console
             -netdev tap,id=tap,fd={self._tap} -device virtio-net-pci,netdev=tap,addr=3,romfile= -device virtio-rng-pci
@@ -140,6 +142,16 @@ class Machine:
         self.run("systemctl poweroff --when=+3s")
         assert self._qemu.wait(TIMEOUT_SECONDS) == 0
 
+    def set_clock(self) -> None:
+        """Set the time of day to the host's. It is sent after the login, which takes seconds."""
+        command = self._ssh('echo && read -r now && date --set="@$now"')
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
+            assert process.stdout
+            process.stdout.readline()
+            # A command needs a few seconds to start before it compares the clocks.
+            process.communicate(f"{time.time() + 10:.0f}\n", TIMEOUT_SECONDS)
+        assert process.returncode == 0
+
     def cut_power(self) -> None:
         if self._qemu:
             self._qemu.kill()
@@ -147,10 +159,11 @@ class Machine:
 
     def attempt(self, script: str, timeout: float = TIMEOUT_SECONDS) -> subprocess.CompletedProcess[str]:
         """Run a shell script as root."""
-        options = ["-F", str(self.ssh_config), "-o", "ConnectTimeout=60", "-o", "ServerAliveInterval=60"]
-        return run_unchecked(
-            ["ssh", *options, f"{LOGIN}@{ADDRESS}", "sudo sh -c", shlex.quote(script)], timeout=timeout
-        )
+        return run_unchecked(self._ssh(script), timeout=timeout)
+
+    def _ssh(self, script: str) -> list[str]:
+        options = ["-F", str(self.ssh_config), "-o", "ConnectTimeout=120", "-o", "ServerAliveInterval=60"]
+        return ["ssh", *options, f"{LOGIN}@{ADDRESS}", "sudo sh -c", shlex.quote(script)]
 
     def run(self, script: str) -> str:
         """Run a shell script as root, require success, and return its output."""
@@ -163,5 +176,5 @@ class Machine:
         destination.mkdir(parents=True, exist_ok=True)
         (destination / "console.log").write_bytes((self.directory / "console.log").read_bytes())
         with suppress(GridError):
-            result = self.attempt("journalctl --no-pager --output=short-iso", timeout=120)
+            result = self.attempt("journalctl --no-pager --output=short-iso", timeout=300)
             (destination / "journal.log").write_text(result.stdout + result.stderr)

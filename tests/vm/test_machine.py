@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import subprocess
 import uuid
@@ -20,28 +21,25 @@ from trivet.model.size import SIZES, scaled
 from trivet.paths import shop_directory
 
 DOMAIN = "shop.example"
-EMULATION_TIMEOUTS = {
+EMULATION_SETTINGS = {
     "ansible_ssh_timeout": 300,
-    "agent_watchdog_seconds": 300,
-    "agent_heal_watchdog_seconds": 600,
-    # A health check takes seconds here. At the default rate, checks would overload the services that they query.
+    # Each health check delays the test by seconds.
     "agent_heal_pulse_seconds": 60,
     "agent_heal_look_seconds": 300,
-    "haproxy_health_check_timeout_seconds": 60,
-    "files_start_timeout_seconds": 900,
-    "search_start_timeout_seconds": 1800,
+    "agent_heal_watchdog_seconds": 600,
 }
 
 
 def trivet(*arguments: object, check: bool = True) -> subprocess.CompletedProcess[str]:
-    command = ["trivet", *map(str, arguments)]
-    result = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=3600)
+    command, variables = ["trivet", *map(str, arguments)], {**os.environ, "TRIVET_TIMEOUT_FACTOR": "30"}
+    result = subprocess.run(command, env=variables, input="", capture_output=True, text=True, timeout=7200)
     assert result.returncode == 0 or not check, f"{command}: {result.stdout[-5000:]}{result.stderr}"
     return result
 
 
-def converge(inventory: Path, *options: str) -> list[str]:
+def converge(machine: Machine, inventory: Path, *options: str) -> list[str]:
     """Return the tasks that changed something."""
+    machine.set_clock()
     *events, summary = map(json.loads, trivet("converge", inventory, *options, "--json").stdout.splitlines())
     tasks = [event["task"] for event in events if event.get("state") == "changed"]
     # Only the summary counts the changes of no_log tasks.
@@ -56,7 +54,7 @@ def wait_until_healthy(inventory: Path) -> None:
         return result.returncode == 0
 
     # Each failed attempt collects all facts, which loads the machine.
-    wait_until(is_healthy, "the environment is healthy", seconds=900, pause_seconds=20)
+    wait_until(is_healthy, "the environment is healthy", seconds=1800, pause_seconds=20)
 
 
 class Client:
@@ -68,7 +66,7 @@ class Client:
     def request(self, path: str, form: str | None = None, key: str = "", accept: str = "application/json") -> str:
         headers = {"Host": DOMAIN, "Accept": accept, "Idempotency-Key": key or str(uuid.uuid4())}
         request = Request(f"http://{GATEWAY}{path}", None if form is None else form.encode(), headers)
-        with self._opener.open(request, timeout=120) as response:
+        with self._opener.open(request, timeout=600) as response:
             return response.read().decode()
 
     def order(self) -> tuple[int, str]:
@@ -96,14 +94,14 @@ def inventory(machine: Machine) -> Path:
     if not directory.exists():
         node = ("--kind", "integration", "--node", ADDRESS, "--gateway", GATEWAY, "--user", LOGIN)
         trivet("init", directory, *node, "--shop", "demo", "--domain", DOMAIN, "--search-packages", SEARCH_DIRECTORY)
-        variables = {"ansible_ssh_common_args": f"-F {machine.ssh_config}", **EMULATION_TIMEOUTS}
+        variables = {"ansible_ssh_common_args": f"-F {machine.ssh_config}", **EMULATION_SETTINGS}
         (directory / "group_vars/all/test.yml").write_text(json.dumps(variables))
     return directory
 
 
 @pytest.fixture(scope="module")
-def converged(inventory: Path) -> Path:
-    converge(inventory, "--full")
+def converged(machine: Machine, inventory: Path) -> Path:
+    converge(machine, inventory, "--full")
     return inventory
 
 
@@ -129,8 +127,8 @@ def test_converge_sets_up_the_clock_and_the_kernel(machine: Machine) -> None:
     assert machine.run("sysctl --values vm.swappiness kernel.kptr_restrict").split() == ["10", "2"]
 
 
-def test_second_converge_changes_nothing(converged: Path) -> None:
-    assert converge(converged, "--full") == []
+def test_second_converge_changes_nothing(machine: Machine, converged: Path) -> None:
+    assert converge(machine, converged, "--full") == []
 
 
 def test_deployed_shop_takes_orders(machine: Machine, deployed: Path) -> None:
@@ -161,7 +159,7 @@ def test_reboot_keeps_the_configuration(machine: Machine, deployed: Path) -> Non
     assert machine.run("cat /etc/hosts") == hosts
     assert machine.run("sysctl --values vm.swappiness kernel.kptr_restrict").split() == ["10", "2"]
     assert_serves(machine, deployed)
-    assert converge(deployed) == []
+    assert converge(machine, deployed) == []
     assert machine.run("systemctl --failed --no-legend") == ""
 
 
@@ -186,12 +184,12 @@ def test_power_cut_and_resize_lose_no_acknowledged_order(machine: Machine, deplo
             assert not ordering.done(), ordering.exception()
         finally:
             machine.cut_power()
-        # Emulated CPUs beyond the host's cores slow each other down, so add only one.
-        machine.start(scaled(SIZES["12"], 1, cpu_limit=3))
+        # All emulated CPUs share one thread.
+        machine.start(scaled(SIZES["12"], 1, cpu_limit=2))
     assert isinstance(ordering.exception(), OSError | HTTPException)
     assert_serves(machine, deployed)
     assert set(acknowledged) <= Client().orders()
     # The node sizes its services at boot, before any converge.
     assert int(machine.run(buffer_pool)) > before
-    converge(deployed)
+    converge(machine, deployed)
     assert_serves(machine, deployed)
