@@ -143,14 +143,7 @@ class Machine:
         assert self._qemu.wait(TIMEOUT_SECONDS) == 0
 
     def set_clock(self) -> None:
-        """Set the time of day to the host's. It is sent after the login, which takes seconds."""
-        command = self._ssh('echo && read -r now && date --set="@$now"')
-        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
-            assert process.stdout
-            process.stdout.readline()
-            # A command needs a few seconds to start before it compares the clocks.
-            process.communicate(f"{time.time() + 10:.0f}\n", TIMEOUT_SECONDS)
-        assert process.returncode == 0
+        self.run(f"date --set=@{time.time():.0f}")
 
     def cut_power(self) -> None:
         if self._qemu:
@@ -159,11 +152,10 @@ class Machine:
 
     def attempt(self, script: str, timeout: float = TIMEOUT_SECONDS) -> subprocess.CompletedProcess[str]:
         """Run a shell script as root."""
-        return run_unchecked(self._ssh(script), timeout=timeout)
-
-    def _ssh(self, script: str) -> list[str]:
         options = ["-F", str(self.ssh_config), "-o", "ConnectTimeout=120", "-o", "ServerAliveInterval=60"]
-        return ["ssh", *options, f"{LOGIN}@{ADDRESS}", "sudo sh -c", shlex.quote(script)]
+        return run_unchecked(
+            ["ssh", *options, f"{LOGIN}@{ADDRESS}", "sudo sh -c", shlex.quote(script)], timeout=timeout
+        )
 
     def run(self, script: str) -> str:
         """Run a shell script as root, require success, and return its output."""

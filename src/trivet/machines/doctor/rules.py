@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from trivet.machines.doctor.facts import Machine
-from trivet.machines.remote.login import manual_login_command
+from trivet.machines.remote.login import manual_login_command, timeout_factor
 from trivet.model.environment import Environment, Node
 from trivet.model.size import SMALLEST_NODE_MIB
 from trivet.node.specs import mesh
@@ -228,7 +228,7 @@ def check_admin_networks(site: Site) -> Iterator[Problem]:
 def check_clocks(site: Site) -> Iterator[Problem]:
     for node, machine in site.reachable_machines():
         ahead = machine.clock_ahead_seconds
-        if abs(ahead) > MAX_CLOCK_SKEW_SECONDS:
+        if abs(ahead) > MAX_CLOCK_SKEW_SECONDS * timeout_factor():
             reason = f"its clock is {abs(ahead):.0f} s {'ahead of' if ahead > 0 else 'behind'} this machine's"
             yield Problem(node.name, reason, site.ssh_command(node.name, "timedatectl"))
 
