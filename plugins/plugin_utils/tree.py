@@ -174,7 +174,11 @@ class Tree:
             self.discard()
             return
         for staged, destination in self.staged:
+            # Otherwise a power failure in the next half minute would leave the file empty.
+            sync_path(staged)
             os.replace(staged, destination)
+        for directory in {os.path.dirname(destination) for _staged, destination in self.staged}:
+            sync_path(directory)
         self.staged = []
 
     def write_markers(self) -> None:
@@ -249,11 +253,15 @@ def write_mark(parent: str, name: str, changed: Iterable[str]) -> None:
         os.fsync(stream.fileno())
     os.chmod(staged, 0o644)
     os.replace(staged, path)
-    directory = os.open(parent, os.O_RDONLY)
+    sync_path(parent)
+
+
+def sync_path(path: str) -> None:
+    handle = os.open(path, os.O_RDONLY)
     try:
-        os.fsync(directory)
+        os.fsync(handle)
     finally:
-        os.close(directory)
+        os.close(handle)
 
 
 def read_mark(path: str) -> dict[str, Any]:

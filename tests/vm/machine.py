@@ -31,6 +31,8 @@ KERNEL_OPTIONS = (
     "root=/dev/vda console=ttyS0"
     # Page table isolation makes every emulated system call flush the TLB.
     " mitigations=off"
+    # A power cut loses whatever no program has synced, however long ago it was written.
+    " sysctl.vm.dirty_expire_centisecs=8640000"
 )
 TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x0002, 0x1000
 

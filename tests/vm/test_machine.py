@@ -150,19 +150,6 @@ def test_networkd_restart_keeps_the_gateway_address(machine: Machine, deployed: 
     assert_serves(machine, deployed)
 
 
-def test_reboot_keeps_the_configuration(machine: Machine, deployed: Path) -> None:
-    hosts = machine.run("cat /etc/hosts")
-    assert f"{ADDRESS} {NAME}" in hosts
-    # cloud-init removes this line, which shows that it has rewritten the file.
-    machine.run("echo '# before the reboot' >> /etc/hosts")
-    machine.reboot()
-    assert machine.run("cat /etc/hosts") == hosts
-    assert machine.run("sysctl --values vm.swappiness kernel.kptr_restrict").split() == ["10", "2"]
-    assert_serves(machine, deployed)
-    assert converge(machine, deployed) == []
-    assert machine.run("systemctl --failed --no-legend") == ""
-
-
 def test_upscale_advises_to_resize_the_machine(inventory: Path) -> None:
     refused = trivet("upscale", inventory, "--size", "12", "--yes", check=False)
     assert "stop the machine, resize it, start it" in refused.stderr
@@ -193,3 +180,16 @@ def test_power_cut_and_resize_lose_no_acknowledged_order(machine: Machine, deplo
     assert int(machine.run(buffer_pool)) > before
     converge(machine, deployed)
     assert_serves(machine, deployed)
+
+
+def test_reboot_keeps_the_configuration(machine: Machine, deployed: Path) -> None:
+    hosts = machine.run("cat /etc/hosts")
+    assert f"{ADDRESS} {NAME}" in hosts
+    # cloud-init removes this line, which shows that it has rewritten the file.
+    machine.run("echo '# before the reboot' >> /etc/hosts")
+    machine.reboot()
+    assert machine.run("cat /etc/hosts") == hosts
+    assert machine.run("sysctl --values vm.swappiness kernel.kptr_restrict").split() == ["10", "2"]
+    assert_serves(machine, deployed)
+    assert converge(machine, deployed) == []
+    assert machine.run("systemctl --failed --no-legend") == ""

@@ -20,6 +20,7 @@
         -addext 'subjectAltName=DNS:*.{{ grid_domain }},DNS:{{ grid_domain }}' -keyout key.pem -out own.pem
       cat own.pem key.pem >certificate.new
       rm own.pem key.pem
+      sync certificate.new
       mv certificate.new certificate.pem
       echo made
   register: __grid_certificate

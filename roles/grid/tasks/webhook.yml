@@ -8,9 +8,10 @@
       install -d -m 0750 -o root -g {{ __grid_account }} {{ __grid_webhook }}
       cd {{ __grid_webhook }}
       for project in {{ __grid_followed | join(' ') }}; do
-        test -f "$project" || { openssl rand -hex 32 >"$project"; chown {{ __grid_account }} "$project"; echo made; }
+        test -f "$project" || { openssl rand -hex 32 >"$project"; sync "$project"; chown {{ __grid_account }} "$project"; echo made; }
         test -f "$project.key" || {
           ssh-keygen -q -t ed25519 -N '' -C "trivet $project" -f "$project.key"
+          sync "$project.key" "$project.key.pub"
           chown {{ __grid_account }} "$project.key"
           echo made
         }

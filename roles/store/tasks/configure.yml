@@ -23,6 +23,7 @@
       {% for directory in trivet_application.mounts %}
       ln -s {{ __store_contract.files_mount }}/{{ directory }} "$new/{{ directory }}"
       {% endfor %}
+      find "$new" -type f -exec sync {} +
       touch "$new/{{ __store_release | basename }}"
       {{ __store_mark | trim }}
       python3 -c 'import ctypes, sys

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.unit.power_failure import assert_synced
 from trivet.node.agent.compiled import RETAINED_VERSIONS, compile_archive, remove_old_versions
 from trivet.node.common.errors import AgentError
 
@@ -27,7 +28,8 @@ def archive(folder: Path, source: str) -> Path:
 
 def test_compiled_modules_import_without_their_source(tmp_path: Path) -> None:
     place = tmp_path / "compiled" / "key"
-    compile_archive(archive(tmp_path, "WORD = 'ready'"), place)
+    with assert_synced(place):
+        compile_archive(archive(tmp_path, "WORD = 'ready'"), place)
     assert not list(place.rglob("*.py"))
     code = f"import sys; sys.path.insert(0, {str(place)!r}); import trivet.agent.word as w; print(w.WORD, w.__file__)"
     said = subprocess.run([sys.executable, "-I", "-S", "-c", code], capture_output=True, text=True, check=True).stdout

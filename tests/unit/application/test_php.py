@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.application.test_instance import GIVEN
+from tests.unit.power_failure import assert_synced
 from trivet.node.common.errors import AgentError
 from trivet.node.services.application import instance, php, php_packages
 from trivet.node.services.application.instance import Instance
@@ -89,7 +90,8 @@ def root(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 def test_an_instance_has_its_own_php(root: Path) -> None:
     own = replace(with_php("8.2", "gmp", disabled=("soap", "newrelic")), environment={"PATH": "/app/bin"})
-    instance.write(own, os.getgid())
+    with assert_synced(root):
+        instance.write(own, os.getgid())
     php.link_settings(own, INVENTORY)
     assert instance.load(own.name) == own
     assert (own.directory / "bin/php").readlink() == Path("/usr/bin/php8.2")

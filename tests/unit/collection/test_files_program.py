@@ -14,6 +14,8 @@ from typing import Any
 
 import pytest
 
+from tests.unit.power_failure import assert_synced
+
 SOURCE = Path(__file__).resolve().parents[3] / "plugins" / "plugin_utils" / "tree.py"
 specification = importlib.util.spec_from_file_location("tree", SOURCE)
 assert specification and specification.loader
@@ -54,6 +56,11 @@ def contents(folder: Path) -> dict[str, str]:
 
 def mode(path: Path) -> int:
     return stat.S_IMODE(path.stat().st_mode)
+
+
+def test_files_survive_a_power_failure(run: Run, tmp_path: Path) -> None:
+    with assert_synced(tmp_path):
+        run(files=[{"dest": str(tmp_path / name), "content": "key"} for name in "ab"])
 
 
 def test_applying_a_tree_is_idempotent(run: Run, tmp_path: Path) -> None:

@@ -17,6 +17,7 @@ import zipfile
 from pathlib import Path
 
 from trivet.node.common.arguments import Config, Response, Subparsers, add_command
+from trivet.node.common.atomic import sync_tree
 from trivet.node.common.errors import AgentError
 
 RETAINED_VERSIONS = 2
@@ -48,6 +49,7 @@ def compile_archive(archive: Path, target: Path) -> None:
             raise AgentError(f"cannot compile {archive}")
         for source in staged.rglob("*.py"):
             source.unlink()
+        sync_tree(staged)
         staged.rename(target)
 
 

@@ -40,3 +40,14 @@ def replace_file(
     except BaseException:
         staged.unlink(missing_ok=True)
         raise
+
+
+def sync_tree(directory: Path) -> None:
+    """Write a small tree to disk. Renamed into place without this, it may have empty files after a power failure."""
+    for path in (*directory.rglob("*"), directory):
+        if not path.is_symlink():
+            handle = os.open(path, os.O_RDONLY)
+            try:
+                os.fsync(handle)
+            finally:
+                os.close(handle)

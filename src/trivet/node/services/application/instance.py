@@ -15,6 +15,7 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
+from trivet.node.common.atomic import replace_file, sync_tree
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.health import formats
@@ -276,6 +277,7 @@ def write(instance: Instance, gid: int) -> None:
     (staged / BIN / MAGENTO_PROGRAM).symlink_to(AGENT_PROGRAM.default)
     with suppress(FileNotFoundError):
         os.link(instance.directory / preload.LIST, staged / preload.LIST)
+    sync_tree(staged)
     shutil.rmtree(instance.directory, ignore_errors=True)
     staged.rename(instance.directory)
     _write_drop_in(instance)
@@ -287,7 +289,7 @@ def _write_drop_in(instance: Instance) -> None:
     text = "\n".join(["[Service]", *unit_lines([*mount_settings(instance), *_php_fpm_settings(instance)]), ""])
     path = directory / "mounts.conf"
     if not path.exists() or path.read_text(encoding="utf-8") != text:
-        path.write_text(text, encoding="utf-8")
+        replace_file(path, text)
         run_command(["systemctl", "daemon-reload"], 60.0)
 
 

@@ -17,6 +17,7 @@ from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from urllib.parse import urljoin, urlsplit, urlunsplit
 
+from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.common.wait import attempts, wait_until
@@ -300,15 +301,14 @@ def _write_config(path: Path, text: str) -> None:
     """Write an nginx configuration file. If ``nginx -t`` rejects it, restore the previous content and raise."""
     SERVERS.mkdir(exist_ok=True)
     before = path.read_text(encoding="utf-8") if path.exists() else None
-    path.write_text(text, encoding="utf-8")
-    path.chmod(0o600)
+    replace_file(path, text, PRIVATE)
     try:
         run_command(["nginx", "-t", "-q"], 30.0)
     except AgentError:
         if before is None:
             path.unlink()
         else:
-            path.write_text(before, encoding="utf-8")
+            replace_file(path, before, PRIVATE)
         raise
 
 

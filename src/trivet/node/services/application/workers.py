@@ -6,6 +6,7 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
+from trivet.node.common.atomic import replace_file
 from trivet.node.common.command import run_command
 from trivet.node.services.application.hooks import SHELL
 from trivet.node.services.application.instance import (
@@ -53,8 +54,7 @@ def _write(instance: Instance, worker: str) -> None:
     """Write a worker's drop-in. The command goes in a script file, so that systemd does not interpret it."""
     SCRIPTS.mkdir(mode=0o755, exist_ok=True)
     script = SCRIPTS / f"{instance.name}.{worker}"
-    script.write_text(instance.workers[worker], encoding="utf-8")
-    script.chmod(0o644)
+    replace_file(script, instance.workers[worker], 0o644)
     directory = UNITS / f"{unit_of(instance, worker)}.d"
     directory.mkdir(exist_ok=True)
     lines = [
@@ -65,4 +65,4 @@ def _write(instance: Instance, worker: str) -> None:
         f"ExecStart={SHELL} {script}",
         *unit_lines([*php_cli_settings(instance), *mount_settings(instance)]),
     ]
-    (directory / "worker.conf").write_text("\n".join(lines) + "\n", encoding="utf-8")
+    replace_file(directory / "worker.conf", "\n".join(lines) + "\n")
