@@ -96,6 +96,9 @@ def _read_in_parallel(requests: Sequence[tuple[Node, Query, bool]], on_record: C
                 raise
 
     def read(target: Node, query: Query, is_plain: bool) -> None:
+        # The pool does not wait for a thread whose start was interrupted.
+        if stopped.is_set():
+            return
         plain = [query.names[0], "--lines", str(query.lines), *(["--follow"] if query.follow else [])]
         argv = [AGENT, "logs", *(plain if is_plain else [f"--query={json.dumps(asdict(query))}"])]
         command = node_command(target, argv, terminal=False).read
