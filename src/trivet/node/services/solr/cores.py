@@ -11,6 +11,7 @@ import base64
 import hashlib
 import http.client
 import json
+import os
 import shutil
 import sys
 import time
@@ -111,10 +112,18 @@ def configure(home: Path, url: str, default: Path, cores: Mapping[str, Core], se
             _roll_back(url, directory, applied, settle_seconds, reloads=reloads)
             raise SolrError(f"{core['key']}: Solr rejected the core {name}: {error}") from error
         (directory / f"{APPLIED_FILE}.new").write_text(json.dumps({"digest": digest, "properties": core["properties"]}))
+        _sync([*conf.rglob("*"), directory / f"{APPLIED_FILE}.new"])
         (directory / f"{APPLIED_FILE}.new").replace(directory / APPLIED_FILE)
         _remove(previous)
         changed.append(name)
     return changed
+
+
+def _sync(paths: list[Path]) -> None:
+    """Write files to disk, so that a power failure cannot leave them empty."""
+    for path in filter(Path.is_file, paths):
+        with path.open("rb") as stream:
+            os.fsync(stream.fileno())
 
 
 def _remove(directory: Path) -> None:
