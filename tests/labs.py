@@ -35,9 +35,8 @@ def wait_until_healthy(name: str) -> float:
     began = time.monotonic()
     while not healthy(name):
         if time.monotonic() - began > HEALTHY_SECONDS:
-            # This fails with the reasons.
-            trivet("status", name, "--fresh")
-            break
+            status = subprocess.run(["trivet", "status", name, "--fresh"], capture_output=True, text=True, timeout=120)
+            raise AssertionError(f"{name} was not healthy after {HEALTHY_SECONDS} s:\n{status.stdout}{status.stderr}")
         time.sleep(3)
     return time.monotonic() - began
 
