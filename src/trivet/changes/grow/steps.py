@@ -203,13 +203,13 @@ class GrowSteps:
             raise ChangeHalted(f"the brick of {self._first.name} is down: run `systemctl restart glusterd` there")
         pending = [count for count in new if count not in ("0", DISCONNECTED)]
         if not self._run([self._first], "find", f"/run/gluster/vols/{self._volume}", "-type", "f", "-newer", MARKER)[0]:
-            # The brick ran throughout. A new brick also lists what the other new one lacks, so one list means nothing.
+            # The first brick never stopped. Entries that only one new brick lists are pending for the other new one.
             return f"{pending[0]} entries need healing" if len(pending) == len(self._new) else ""
         if DISCONNECTED in new:
             name = self._plan.nodes[new.index(DISCONNECTED)].name
             raise ChangeHalted(
-                f"the brick of {self._first.name} has restarted, so {name} may have files that it lacks. Start {name}, "
-                f"or accept their loss with `touch {MARKER}` on {self._first.name}"
+                f"the brick of {self._first.name} has restarted, and {name} may have files with no other copy. "
+                f"Start {name}, or accept their loss with `touch {MARKER}` on {self._first.name}"
             )
         return f"{pending[0]} entries need healing" if pending else ""
 

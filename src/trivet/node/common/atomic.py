@@ -43,7 +43,7 @@ def replace_file(
 
 
 def sync_tree(directory: Path) -> None:
-    """Write a small tree to disk. Renamed into place without this, it may have empty files after a power failure."""
+    """Call fsync on a small tree. Do this before renaming it, or a power failure may leave its files empty."""
     for path in (*directory.rglob("*"), directory):
         if not path.is_symlink():
             handle = os.open(path, os.O_RDONLY)
