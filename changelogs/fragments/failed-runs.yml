@@ -1,5 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
+minor_changes:
+  - "``TRIVET_TIMEOUT_FACTOR`` multiplies the controller's timeouts, for very slow nodes."
 bugfixes:
   - autoscale - a scale-out whose machine did not start no longer blocks later deploys.
   - converge - Ansible gives up on a machine that has been silent for 90 seconds. Before, it could wait for hours.
