@@ -13,7 +13,7 @@ from trivet.changes.run.stop import StopRequest
 from trivet.changes.scaling import ScaleIn, ScaleOut
 from trivet.changes.scaling.plan import SCALE_OUT
 from trivet.changes.scaling.record import UNFINISHED_IN, UNFINISHED_OUT, WebNodeRecord
-from trivet.errors import ChangeHalted
+from trivet.errors import ChangeHalted, ChangeStopped, TrivetError
 from trivet.machines.ansible import load_environment
 from trivet.machines.providers import provider_for
 from trivet.machines.remote import Nodes
@@ -95,8 +95,14 @@ def autoscale(
                 raise
             reason = error.message.partition(" (the other nodes")[0]
             listener(Noted(f"removing the new machines: {reason}"))
-            _remove_new_machines(load_environment(str(environment.inventory)), plan.names, listener)
-            ScaleOut(environment, difference).abort(plan)
+            try:
+                _remove_new_machines(load_environment(str(environment.inventory)), plan.names, listener)
+                ScaleOut(environment, difference).abort(plan)
+            except ChangeStopped:
+                raise
+            except TrivetError as cleanup:
+                message = f"the scale-out failed: {reason}. Its cleanup failed too: {cleanup.message}"
+                raise ChangeHalted(message, f"trivet status {environment.label}") from cleanup
             raise ChangeHalted(
                 f"the scale-out failed, and its machines were removed: {reason}",
                 f"trivet activity runs {environment.label}",

@@ -141,3 +141,20 @@ def test_no_machine_is_removed_while_another_run_has_the_lease(holder, removed, 
     with pytest.raises(ChangeHalted, match="the lease was lost"):
         autoscale.autoscale(shop, SimpleNamespace(wanted=1, web_nodes=0))
     assert deleted == removed and aborted == [plan] * len(removed)
+
+
+def test_failed_cleanup_of_a_scale_out_reports_both_errors(monkeypatch, tmp_path) -> None:
+    def halt(*_: object, **__: object) -> None:
+        raise ChangeHalted("apt failed")
+
+    def refuse(_: object) -> None:
+        raise RemoteError("the provider is unreachable")
+
+    shop, plan = replace(environment(), inventory=tmp_path), SimpleNamespace(names=("web-1",), refusals=())
+    monkeypatch.setattr(autoscale, "ScaleOut", lambda *_: SimpleNamespace(plan=lambda: plan))
+    monkeypatch.setattr(autoscale, "reported", halt)
+    monkeypatch.setattr(autoscale, "load_environment", lambda _: shop)
+    monkeypatch.setattr(autoscale, "lease_holder", lambda _: None)
+    monkeypatch.setattr(autoscale, "provider_for", lambda _: SimpleNamespace(delete=refuse))
+    with pytest.raises(ChangeHalted, match=r"apt failed.*the provider is unreachable"):
+        autoscale.autoscale(shop, SimpleNamespace(wanted=1, web_nodes=0))
