@@ -60,7 +60,7 @@ def test_uses_the_working_directory_unless_it_is_world_writable(home: Path, monk
 def test_keeps_the_operators_ssh_arguments(home: Path) -> None:
     (home / "ansible.cfg").write_text("[defaults]\nremote_user = admin\n[ssh_connection]\nssh_args = -J bastion\n")
     environment = settings.ansible_environment()
-    assert environment["ANSIBLE_SSH_ARGS"] == f"{settings.SSH_ARGUMENTS} -J bastion"
+    assert environment["ANSIBLE_SSH_ARGS"] == f"{settings.SSH_ARGUMENTS} -J bastion {settings.SSH_KEEPALIVE}"
     assert environment["ANSIBLE_REMOTE_USER"] == "admin"
 
 

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from trivet.machines.ansible.settings import SSH_ARGUMENTS
+from trivet.machines.ansible.settings import SSH_ARGUMENTS, SSH_KEEPALIVE
 from trivet.machines.remote.login import ssh_command
 from trivet.model import Node
 from trivet.paths import collection_root
@@ -29,4 +29,4 @@ def test_settings_for_interactive_logins_are_overridden(tmp_path, command):
 def test_plain_ansible_has_the_same_options():
     parser = configparser.ConfigParser()
     parser.read(collection_root() / "ansible.cfg")
-    assert parser["ssh_connection"]["ssh_args"] == SSH_ARGUMENTS
+    assert parser["ssh_connection"]["ssh_args"] == f"{SSH_ARGUMENTS} {SSH_KEEPALIVE}"

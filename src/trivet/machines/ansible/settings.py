@@ -26,9 +26,10 @@ INVENTORY_PLUGINS = (
 VARS_PLUGINS = ("trivet.commerce.former_names", "trivet.commerce.preload")
 
 SSH_ARGUMENTS = (
-    "-o ControlMaster=auto -o ControlPersist=120s -o ServerAliveInterval=10 -o ServerAliveCountMax=9 "
-    "-o PreferredAuthentications=publickey -o RequestTTY=no " + " ".join(UNATTENDED_SSH)
+    "-o ControlMaster=auto -o ControlPersist=120s -o PreferredAuthentications=publickey -o RequestTTY=no "
+    + " ".join(UNATTENDED_SSH)
 )
+SSH_KEEPALIVE = "-o ServerAliveInterval=10 -o ServerAliveCountMax=9"
 """Without keepalives, a task on a machine that has lost power would wait for hours."""
 MAX_SOCKET_DIRECTORY_LENGTH = 75
 """A socket path is limited to 107 characters, and Ansible and OpenSSH append up to 30."""
@@ -77,6 +78,7 @@ def ansible_environment() -> dict[str, str]:
     cache = cache_directory()
     configuration = configuration_file()
     vars_plugins = _operator_setting("ANSIBLE_VARS_ENABLED", configuration, "defaults", "vars_plugins_enabled")
+    ssh_arguments = _operator_setting("ANSIBLE_SSH_ARGS", configuration, "ssh_connection", "ssh_args")
     return {
         "ANSIBLE_CONFIG": str(configuration),
         # ansible-runner finds ansible-playbook on the PATH.
@@ -106,9 +108,7 @@ def ansible_environment() -> dict[str, str]:
         "ANSIBLE_REMOTE_USER": _operator_setting("ANSIBLE_REMOTE_USER", configuration, "defaults", "remote_user")
         or "root",
         # ssh uses the first value of a repeated option.
-        "ANSIBLE_SSH_ARGS": " ".join(
-            (SSH_ARGUMENTS, _operator_setting("ANSIBLE_SSH_ARGS", configuration, "ssh_connection", "ssh_args"))
-        ).strip(),
+        "ANSIBLE_SSH_ARGS": " ".join(filter(None, (SSH_ARGUMENTS, ssh_arguments, SSH_KEEPALIVE))),
     }
 
 
