@@ -211,8 +211,9 @@ def _bootstrap(root: Path, recipe: Recipe, options: list[str]) -> None:
 
 def _write_metadata(path: Path, release: str) -> None:
     text = (
-        f"architecture: x86_64\ncreation_date: 1700000000\nproperties:\n  os: Debian\n  release: {release}\n".encode()
-    )
+        f"architecture: {os.uname().machine}\ncreation_date: 1700000000\n"
+        f"properties:\n  os: Debian\n  release: {release}\n"
+    ).encode()
     with tarfile.open(path, "w") as archive:
         entry = tarfile.TarInfo("metadata.yaml")
         entry.size = len(text)
