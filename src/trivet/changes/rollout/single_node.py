@@ -11,7 +11,7 @@ from trivet.changes.rollout.cluster_state import describe_problems
 from trivet.changes.rollout.plan import Plan, PlannedNode
 from trivet.changes.rollout.service_hooks import DRAIN_EXPIRES_SECONDS
 from trivet.changes.rollout.steps import POLL_SECONDS, SETTLE_SECONDS, NodeSteps, Timeouts
-from trivet.changes.run.lease import LEASE_SECONDS, RENEW_SECONDS
+from trivet.changes.run.lease import lease_periods
 from trivet.errors import ChangeHalted
 from trivet.machines.remote.local import is_this_machine
 from trivet.node.common.wait import attempts, wait_until
@@ -87,7 +87,8 @@ class SingleNodeSteps(NodeSteps):
             self._nodes.disconnect(self._node)
             if (after := self._nodes.run(self._node, BOOT_ID)).code == 0 and after.output != before.output:
                 # The lease could not be renewed during the reboot, and the next step checks it.
-                time.sleep(RENEW_SECONDS + POLL_SECONDS if time.monotonic() - began > LEASE_SECONDS / 2 else 0)
+                duration, renewal = lease_periods()
+                time.sleep(renewal + POLL_SECONDS if time.monotonic() - began > duration / 2 else 0)
                 return
         raise ChangeHalted(f"{self._node.name} is not back {REBOOT_SECONDS:.0f} s after its reboot")
 

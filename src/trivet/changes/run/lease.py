@@ -37,6 +37,11 @@ def _now() -> float:
     return time.clock_gettime(time.CLOCK_BOOTTIME)
 
 
+def lease_periods() -> tuple[float, float]:
+    """Return the lease's duration and the interval between its renewals, in seconds."""
+    return LEASE_SECONDS * timeout_factor(), RENEW_SECONDS * timeout_factor()
+
+
 def run_owner() -> str:
     """Return this run's identity: ``user@host:pid``."""
     return f"{getpass.getuser()}@{socket.gethostname()}:{os.getpid()}"
@@ -113,7 +118,7 @@ class Lease:
         self._ended = threading.Event()
         self._renewal_error: str | None = None
         self._valid_until = 0.0
-        self._seconds, self._renew_seconds = LEASE_SECONDS * timeout_factor(), RENEW_SECONDS * timeout_factor()
+        self._seconds, self._renew_seconds = lease_periods()
         self._thread = threading.Thread(target=self._renew, name="lease", daemon=True)
 
     def __enter__(self) -> Lease:
