@@ -216,6 +216,30 @@ def test_filter_requests_without_a_cookie_get_a_share_of_the_node(guard: Guard, 
     assert Counter(results) == {200: PHP_WORKERS // 4, 429: 6 - PHP_WORKERS // 4}
 
 
+def test_a_flood_without_cookies_is_refused_until_the_period_ends(guard: Guard, machines: list[Node]) -> None:
+    guard.limit("anonymous", "1", enforce=True)
+    node, page = machines[0], "/cached?a=1&b=2&c=3"
+
+    def status_after(refusals: int) -> int:
+        """Return the status of a request to the idle node, in the same period as the refusals."""
+        for _ in range(6):
+            finish, period, started = threading.Event(), time.time() // 5 + 1, SHOP.made("/held")
+            SHOP.pages["/held"] = lambda _, finish=finish: Page(str(finish.wait(60)))
+            with ThreadPoolExecutor() as pool:
+                time.sleep(period * 5 - time.time())
+                pool.submit(node.get, f"/held?a=1&b=2&c={uuid.uuid4().hex}")
+                until(lambda started=started: SHOP.made("/held") > started, 30)
+                refused = [node.get(page).status for _ in range(refusals)]
+                finish.set()
+            assert refused == [429] * refusals and node.get(page, {"Cookie": "PHPSESSID=a"}).status == 200
+            status = node.get(page).status
+            if time.time() // 5 == period:
+                return status
+        raise AssertionError("the requests never fitted into one period")
+
+    assert [status_after(10), status_after(9)] == [429, 200]
+
+
 def test_only_listed_networks_reach_the_admin_panel(guard: Guard, machines: list[Node]) -> None:
     with pytest.raises(InputError, match="admin path"):
         guard.admin([CLIENT])
