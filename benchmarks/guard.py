@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The measurements of ``benchmarks/run`` for the guard. They need the lab with a real Magento and its page cache."""
+"""The measurements of ``benchmarks/run`` for the guard. All but `apply` need the lab with a real Magento."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import asyncio
 import contextlib
 import ipaddress
 import json
+import math
 import re
 import ssl
 import statistics
@@ -16,29 +17,38 @@ import threading
 import time
 import uuid
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from http.client import HTTPConnection, HTTPException
 
 from measuring import Row, run, wait_until_healthy
 
 from trivet.api import Environment
 from trivet.api.types import GuardOptions
+from trivet.changes.run.events import StepEnded
 from trivet.containers.machine import install_packages
 from trivet.machines.lab import LabState
 from trivet.node.common.wait import wait_until
 from trivet.node.services.guard.rule_set import ANONYMOUS, BOTS, FILTER
+from trivet.operations.load_test import measured
 from trivet.operations.sample_products import add_sample_products
 
-NETWORKS, RULES, PAIRS = 10_000, 100, 10
+NETWORKS, RULES, ROUNDS = 10_000, 100, 12
+APPLY_RUNS, RESIZE_RATE = 5, 20
 CRAWLERS = ipaddress.IPv4Network("198.18.0.0/23")
 """Reserved for benchmarks (RFC 2544). This machine takes these addresses, and the nodes answer through it."""
 CRAWLER_COUNT, CRAWL_RATE, CRAWL_SECONDS, REQUEST_SECONDS = 500, 50, 40, 30
 CHECKOUT_RATE = 2
 
 
-def curl_status(lab: LabState, address: str, path: str) -> str:
-    domain = Environment.load(lab.name).description.domain
-    options = ("-sk", "--noproxy", "*", "--output", "/dev/null", "--write-out", "%{http_code}")
-    return run("curl", *options, "--resolve", f"{domain}:443:{address}", f"https://{domain}{path}")
+def page_status(environment: Environment, address: str, path: str) -> int:
+    """Return the status of a page, or 0 if there is no response."""
+    try:
+        with contextlib.closing(HTTPConnection(address, timeout=2)) as connection:
+            connection.request("GET", path, headers={"Host": environment.description.domain})
+            return connection.getresponse().status
+    except (OSError, HTTPException):
+        return 0
 
 
 def cached_pages_per_second(lab: LabState, domain: str) -> float:
@@ -58,32 +68,78 @@ def cached_pages_per_second(lab: LabState, domain: str) -> float:
     return float(re.findall(r"Requests/sec:\s*([\d.]+)", output)[0])
 
 
+def seconds_until_applied(environment: Environment, addresses: Sequence[str]) -> float:
+    """Add a rule, and return the time from its confirmation until the last address refuses a request."""
+    path, confirmed = f"/benchmark/{uuid.uuid4().hex}", []
+
+    def refused_at(address: str) -> float:
+        if not wait_until(lambda: page_status(environment, address, path) == 403, REQUEST_SECONDS, 0.1):
+            sys.exit(f"error: {address} does not apply the rule")
+        return time.monotonic()
+
+    with ThreadPoolExecutor(len(addresses)) as pool:
+
+        def start_polling(_preview: object) -> None:
+            confirmed.append((time.monotonic(), pool.map(refused_at, addresses)))
+
+        (rule,) = environment.guard.deny([path], options=GuardOptions(confirm=start_polling)).added
+        ((started, refusals),) = confirmed
+        seconds = max(refusals) - started
+    environment.guard.remove(rule.id)
+    return seconds
+
+
+def measure_apply(lab: LabState) -> Iterator[Row]:
+    environment, lost = Environment.load(lab.name), lab.nodes[0].name
+
+    def row(when: str, durations: Sequence[float], details: str = "") -> Row:
+        listed = ", ".join(f"{value:.1f}" for value in durations)
+        return Row(f"a rule applies at all addresses {when}", max(durations), 2, details=f"{listed}{details}")
+
+    def repeated() -> list[float]:
+        return [seconds_until_applied(environment, lab.gateways) for _ in range(APPLY_RUNS)]
+
+    yield row("of a healthy environment", repeated())
+    durations = []
+
+    def listen(event: object) -> None:
+        if isinstance(event, StepEnded) and event.step in ("drain", "stop", "start"):
+            durations.append(seconds_until_applied(environment, lab.gateways))
+
+    size = "6" if LabState.load(lab.name).size == "12" else "12"
+    report, _ = measured(
+        environment.description, RESIZE_RATE, lambda inner: environment.upscale(size, listener=inner), listener=listen
+    )
+    failed = f"; {report.total.failures} of {report.total.requests} requests failed"
+    yield row(f"during a resize at {RESIZE_RATE} requests/s", durations, failed)
+    run("incus", "stop", "--force", lost)
+    try:
+        wait_until(lambda: all(page_status(environment, address, "/") == 200 for address in lab.gateways), 60, 1)
+        yield row("while a node is off", repeated())
+    finally:
+        run("incus", "start", lost)
+
+
 def measure_rules(lab: LabState) -> Iterator[Row]:
     install_packages(print, ("wrk",))
     environment = Environment.load(lab.name)
     guard, domain = environment.guard, environment.description.domain
-    confirmed: list[float] = []
-    options = GuardOptions(confirm=lambda _: confirmed.append(time.monotonic()))
-    (rule,) = guard.deny(["/benchmark"], options=options).added
-    seconds = time.monotonic() - confirmed[0]
-    if {curl_status(lab, address, "/benchmark") for address in lab.gateways} != {"403"}:
-        sys.exit("error: a node does not apply the rule")
-    guard.remove(rule.id)
-    yield Row("a rule applies on all nodes, after its confirmation", seconds, 2)
-
     networks = [f"100.{64 + number // 256}.{number % 256}.0/24" for number in range(NETWORKS)]
-    paths = [f"/rest/V1/closed{number}/*/action" for number in range(RULES)]
-    added = [*guard.block(networks).added, *guard.deny(paths[:50]).added, *guard.deny(paths[50:]).added]
-    pairs = []
-    for _ in range(PAIRS):
+    added = [*guard.block(networks).added]
+    added += [rule for number in range(RULES) for rule in guard.deny([f"/rest/V1/closed{number}/*/action"]).added]
+    losses = []
+    for _ in range(ROUNDS):
+        # With, without, without, with: a steady drift of the machine's speed cancels out.
         with_rules = cached_pages_per_second(lab, domain)
         guard.remove(*(rule.id for rule in added))
-        pairs.append((with_rules, cached_pages_per_second(lab, domain)))
+        without = cached_pages_per_second(lab, domain) + cached_pages_per_second(lab, domain)
         guard.undo()
+        losses.append(100 * (1 - (with_rules + cached_pages_per_second(lab, domain)) / without))
     guard.remove(*(rule.id for rule in added))
-    loss = statistics.median(100 * (1 - with_rules / without) for with_rules, without in pairs)
-    details = "requests/s with and without: " + ", ".join(f"{a:.0f}/{b:.0f}" for a, b in pairs)
-    yield Row(f"cached pages lost to {NETWORKS} networks and {RULES} paths", loss, 5, unit="%", details=details)
+    error = 2 * statistics.stdev(losses) / math.sqrt(ROUNDS)
+    details = f"± {error:.1f} % (two standard errors of {ROUNDS} rounds), at about {without / 2:.0f} requests/s"
+    what = f"cached pages lost to {NETWORKS} networks and {RULES} rules"
+    yield Row(what, statistics.mean(losses), 5, unit="%", details=details)
 
 
 async def crawl(lab: LabState, domain: str, over: threading.Event, statuses: Counter[str]) -> None:

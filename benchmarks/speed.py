@@ -18,6 +18,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import asdict
 
 import magento
+from guard import measure_apply
 from measuring import HEALTHY_SECONDS, Row, run, seconds, timed, wait_until_healthy
 from scaling import measure_scaling
 
@@ -130,6 +131,7 @@ MEASUREMENTS: dict[str, Callable[[LabState], Iterator[Row]]] = {
     "resize": measure_resize,
     "deploy": measure_deploy,
     "scaling": measure_scaling,
+    "apply": measure_apply,
 }
 
 
