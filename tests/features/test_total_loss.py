@@ -9,8 +9,9 @@ import time
 import pytest
 
 from tests.databases import ugly
-from tests.failures.commands import healthy, incus, on, trivet
+from tests.failures.commands import healthy, incus, on, page_statuses, trivet, trivet_json
 from tests.failures.store import LOGS_SECONDS, back_up, shipped
+from tests.templates.edge import until
 
 TREE = "/srv/shared/pub/media/ugly"
 FILES = rf"""
@@ -66,6 +67,8 @@ def test_restores_unusual_data_on_new_machines(lab):
     sql(first, "TRUNCATE shop.counted; TRUNCATE shop.log; TRUNCATE shop.search")
     on(first, f"rm -rf {TREE}")
     incus("exec", first, "--", "python3", "-c", FILES)
+    (rule,) = trivet_json("guard", "deny", lab.name, "--path", "/marker/restored", "--yes")["added"]
+    until(lambda: rule["id"] in on(first, "cat /srv/shared/.trivet/guard.json || true"), 90)
     back_up(lab)
     status = subprocess.run(["trivet", "status", lab.name, "--json", "--fresh"], capture_output=True, text=True).stdout
     assert "non-InnoDB tables: shop.counted, shop.log, shop.search" in status
@@ -81,4 +84,6 @@ def test_restores_unusual_data_on_new_machines(lab):
     trivet("restore", lab.name, "--everything", "--yes", timeout=1800)
     for node in lab.nodes:
         assert contents(node.name) == before
+    until(lambda: page_statuses(lab, "/marker/restored") == {403}, 90)
+    trivet("guard", "remove", lab.name, rule["id"])
     assert healthy(lab.name)

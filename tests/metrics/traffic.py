@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Slow and broken pages for the demo shop, requests for them, and the alerts that a lab has sent."""
+"""Slow, broken and cacheable pages for the demo shop, requests for them, and the alerts that a lab has sent."""
 
 from __future__ import annotations
 
@@ -33,6 +33,7 @@ function findOrders(): void
 match (strtok($_SERVER['REQUEST_URI'], '?')) {
     '/report' => exit((string) findOrders()),
     '/nap' => exit((string) usleep(1000 * (int) $_GET['ms'])),
+    '/cached' => exit((string) header('Cache-Control: public, max-age=86400, s-maxage=86400')),
     '/broken' => throw new DomainException('broken'),
     default => null,
 };
