@@ -187,6 +187,7 @@ class Containers(Ground):
         """Return the pairs of balancer port and target address that are up."""
         output = run_unchecked(["incus", "exec", balancer_of(self.lab).name, "--", "python3", "-c", STATISTICS]).stdout
         rows = [line.split(",") for line in output.splitlines() if line.startswith("port_")]
+        rows = [row for row in rows if row[1] != "BACKEND"]
         self._healthy = {(int(row[0].removeprefix("port_")), row[1]) for row in rows if row[17] == "UP"}
         return self._healthy
 
