@@ -23,11 +23,12 @@ from tests.metrics.traffic import ALERTS, clear_alerts, eventually
 from tests.templates.edge import UNVERIFIED, until
 from tests.watched_tables import watched_shop
 from trivet.api import Environment as Shop
-from trivet.api import Guard
+from trivet.api import Guard, load_environment
 from trivet.machines.lab import LabState
 from trivet.machines.remote import Nodes
 from trivet.metrics.read import Reader
 from trivet.model import Environment
+from trivet.operations.load_test import measured
 
 pytestmark = pytest.mark.piece(number=7)
 
@@ -162,11 +163,12 @@ def test_only_listed_networks_reach_the_admin_panel(client: Client, guard: Guard
         assert client.statuses(target, source=OFFICE) == {NOT_FOUND}
 
 
-def test_the_maintenance_page_replaces_cached_pages(client: Client, guard: Guard) -> None:
+def test_an_allowed_address_orders_during_maintenance(lab: LabState, client: Client, guard: Guard) -> None:
     client.fill_caches()
-    guard.maintenance([OFFICE])
+    guard.maintenance([lab.host_address])
     assert client.statuses("/cached") == {503}
-    assert client.statuses("/cart", source=OFFICE) == {200}
+    report, _ = measured(load_environment(lab.name), 10, lambda _listener: None, before=10)
+    assert report.total.failures == 0 and report.orders.found == report.orders.acknowledged > 0
 
 
 def test_console_and_metrics_show_a_block(environment: Environment, client: Client, guard: Guard) -> None:
