@@ -8,6 +8,7 @@ import contextlib
 import ipaddress
 import json
 import math
+import os
 import re
 import ssl
 import statistics
@@ -17,9 +18,10 @@ import threading
 import time
 import uuid
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPConnection, HTTPException
+from pathlib import Path
 
 from measuring import Row, run, wait_until_healthy
 
@@ -33,7 +35,8 @@ from trivet.node.services.guard.rule_set import ANONYMOUS, BOTS, FILTER
 from trivet.operations.load_test import measured
 from trivet.operations.sample_products import add_sample_products
 
-NETWORKS, RULES, ROUNDS = 10_000, 100, 12
+NETWORKS, RULES, PAIRS, LOAD_SECONDS = 10_000, 100, 20, 3
+SERVING_PROCESSES = "haproxy|cache-main|systemd-journal"
 APPLY_RUNS, RESIZE_RATE = 5, 20
 CRAWLERS = ipaddress.IPv4Network("198.18.0.0/23")
 """Reserved for benchmarks (RFC 2544). This machine takes these addresses, and the nodes answer through it."""
@@ -51,21 +54,24 @@ def page_status(environment: Environment, address: str, path: str) -> int:
         return 0
 
 
-def cached_pages_per_second(lab: LabState, domain: str) -> float:
-    headers = (
-        "-H",
-        f"Host: {domain}",
-        "-H",
-        "Accept-Encoding: gzip",
-        "-H",
-        "User-Agent: Mozilla/5.0 (X11) Firefox/140",
-    )
-    # Each node's daemon reads a changed rule set within a second.
-    time.sleep(2)
-    output = run("wrk", "-t1", "-c16", "-d3s", *headers, f"https://{lab.gateways[0]}/")
+def serving_cpu_seconds() -> float:
+    """Return the CPU time of the processes that serve cached pages, in all containers."""
+    ticks = 0
+    for pid in run("pgrep", "--exact", SERVING_PROCESSES).split():
+        ticks += sum(map(int, Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:13]))
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
+def cached_page_throughput(lab: LabState, domain: str) -> tuple[float, float]:
+    """Return the pages per second of CPU time, and per second. Crons on the same cores disturb only the latter."""
+    headers = (f"Host: {domain}", "Accept-Encoding: gzip", "User-Agent: Mozilla/5.0 (X11) Firefox/140")
+    options = [word for header in headers for word in ("-H", header)]
+    before = serving_cpu_seconds()
+    output = run("wrk", "-t1", "-c16", f"-d{LOAD_SECONDS}s", *options, f"https://{lab.gateways[0]}/")
     if "Non-2xx" in output:
         sys.exit(f"error: the home page failed under load:\n{output}")
-    return float(re.findall(r"Requests/sec:\s*([\d.]+)", output)[0])
+    pages = int(re.findall(r"(\d+) requests in", output)[0])
+    return pages / (serving_cpu_seconds() - before), pages / LOAD_SECONDS
 
 
 def seconds_until_applied(environment: Environment, addresses: Sequence[str]) -> float:
@@ -121,31 +127,39 @@ def measure_apply(lab: LabState) -> Iterator[Row]:
 
 
 def measure_rules(lab: LabState) -> Iterator[Row]:
-    install_packages(print, ("wrk",))
+    install_packages(print, ("procps", "wrk"))
     environment = Environment.load(lab.name)
     guard, domain = environment.guard, environment.description.domain
     networks = [f"100.{64 + number // 256}.{number % 256}.0/24" for number in range(NETWORKS)]
-    added = [*guard.block(networks).added]
-    added += [rule for number in range(RULES) for rule in guard.deny([f"/rest/V1/closed{number}/*/action"]).added]
-    losses = []
-    for _ in range(ROUNDS):
-        # With, without, without, with: a steady drift of the machine's speed cancels out.
-        with_rules = cached_pages_per_second(lab, domain)
-        guard.remove(*(rule.id for rule in added))
-        without = cached_pages_per_second(lab, domain) + cached_pages_per_second(lab, domain)
-        guard.undo()
-        losses.append(100 * (1 - (with_rules + cached_pages_per_second(lab, domain)) / without))
+    added = [rule for number in range(RULES) for rule in guard.deny([f"/rest/V1/closed{number}/*/action"]).added]
+    added += guard.block(networks).added
+
+    def after(change: Callable[[], object]) -> tuple[float, float]:
+        change()
+        # Each node's daemon reads a changed rule set within a second.
+        time.sleep(1.5)
+        return cached_page_throughput(lab, domain)
+
+    pairs = [(after(lambda: guard.remove(*(rule.id for rule in added))), after(guard.undo)) for _ in range(PAIRS)]
     guard.remove(*(rule.id for rule in added))
-    error = 2 * statistics.stdev(losses) / math.sqrt(ROUNDS)
-    details = f"± {error:.1f} % (two standard errors of {ROUNDS} rounds), at about {without / 2:.0f} requests/s"
-    what = f"cached pages lost to {NETWORKS} networks and {RULES} rules"
-    yield Row(what, statistics.mean(losses), 5, unit="%", details=details)
+
+    def loss(column: int) -> tuple[float, float]:
+        """Return the mean in percent, and two standard errors."""
+        losses = [100 * (1 - with_rules[column] / without[column]) for without, with_rules in pairs]
+        return statistics.mean(losses), 2 * statistics.stdev(losses) / math.sqrt(PAIRS)
+
+    (mean, error), (clock_mean, clock_error) = loss(0), loss(1)
+    details = f"± {error:.1f} % in {PAIRS} pairs; by the clock {clock_mean:.1f} ± {clock_error:.1f} %"
+    what = f"cached pages per CPU second lost to {NETWORKS} networks and {RULES} rules"
+    yield Row(what, mean, 5, unit="%", details=details)
 
 
 async def crawl(lab: LabState, domain: str, over: threading.Event, statuses: Counter[str]) -> None:
     """Request a different search with filters each time, without cookies and with a browser's user agent."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    # This machine's OpenSSL may prefer P-384, whose handshakes would take a third of the lab's two cores.
+    context.set_ecdh_curve("prime256v1")
 
     async def request(number: int) -> None:
         source, address = str(CRAWLERS[1 + number % CRAWLER_COUNT]), lab.gateways[number % len(lab.gateways)]
