@@ -35,8 +35,8 @@ from trivet.node.services.guard.rule_set import ANONYMOUS, BOTS, FILTER
 from trivet.operations.load_test import measured
 from trivet.operations.sample_products import add_sample_products
 
-NETWORKS, RULES, PAIRS, LOAD_SECONDS = 10_000, 100, 20, 3
-SERVING_PROCESSES = "haproxy|cache-main|systemd-journal"
+NETWORKS, RULES, PAIRS, LOAD_SECONDS = 10_000, 100, 12, 3
+VARNISH, PROXY = "cache-main", "haproxy|systemd-journal"
 APPLY_RUNS, RESIZE_RATE = 5, 20
 CRAWLERS = ipaddress.IPv4Network("198.18.0.0/23")
 """Reserved for benchmarks (RFC 2544). This machine takes these addresses, and the nodes answer through it."""
@@ -54,24 +54,28 @@ def page_status(environment: Environment, address: str, path: str) -> int:
         return 0
 
 
-def serving_cpu_seconds() -> float:
-    """Return the CPU time of the processes that serve cached pages, in all containers."""
+def cpu_seconds(names: str) -> float:
+    """Return the CPU time of the processes with these names, in all containers."""
     ticks = 0
-    for pid in run("pgrep", "--exact", SERVING_PROCESSES).split():
+    for pid in run("pgrep", "--exact", names).split():
         ticks += sum(map(int, Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:13]))
     return ticks / os.sysconf("SC_CLK_TCK")
 
 
 def cached_page_throughput(lab: LabState, domain: str) -> tuple[float, float]:
-    """Return the pages per second of CPU time, and per second. Crons on the same cores disturb only the latter."""
+    """Return Varnish's share of the CPU time that serves cached pages, and the pages per second.
+
+    Varnish does the same work for a page with any rules, so its share is proportional to the throughput of a CPU.
+    Unlike the pages per second, it does not vary with the speed of shared cores.
+    """
     headers = (f"Host: {domain}", "Accept-Encoding: gzip", "User-Agent: Mozilla/5.0 (X11) Firefox/140")
     options = [word for header in headers for word in ("-H", header)]
-    before = serving_cpu_seconds()
+    before = cpu_seconds(VARNISH), cpu_seconds(PROXY)
     output = run("wrk", "-t1", "-c16", f"-d{LOAD_SECONDS}s", *options, f"https://{lab.gateways[0]}/")
     if "Non-2xx" in output:
         sys.exit(f"error: the home page failed under load:\n{output}")
-    pages = int(re.findall(r"(\d+) requests in", output)[0])
-    return pages / (serving_cpu_seconds() - before), pages / LOAD_SECONDS
+    varnish, proxy = cpu_seconds(VARNISH) - before[0], cpu_seconds(PROXY) - before[1]
+    return varnish / (varnish + proxy), float(re.findall(r"Requests/sec:\s*([\d.]+)", output)[0])
 
 
 def seconds_until_applied(environment: Environment, addresses: Sequence[str]) -> float:
@@ -150,7 +154,7 @@ def measure_rules(lab: LabState) -> Iterator[Row]:
 
     (mean, error), (clock_mean, clock_error) = loss(0), loss(1)
     details = f"± {error:.1f} % in {PAIRS} pairs; by the clock {clock_mean:.1f} ± {clock_error:.1f} %"
-    what = f"cached pages per CPU second lost to {NETWORKS} networks and {RULES} rules"
+    what = f"throughput of cached pages, by CPU time, lost to {NETWORKS} networks and {RULES} rules"
     yield Row(what, mean, 5, unit="%", details=details)
 
 
