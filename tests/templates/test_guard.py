@@ -343,13 +343,25 @@ def test_machines_that_were_away_take_the_rules(guard: Guard, machines: list[Nod
     until(lambda: not guard.rules().problems, 60)
 
 
+def restart_with(node: Node, **settings: object) -> None:
+    node.configure("haproxy", cache_enabled=True, edge_enabled=True, **settings)
+    node.kill("haproxy")
+    node.start_proxy()
+    until(lambda: node.uses("web") == 3)
+
+
+def test_behind_a_cdn_a_block_applies_to_the_client(guard: Guard, machines: list[Node]) -> None:
+    restart_with(node := machines[2], haproxy_cdn_networks=[CLIENT])
+    guard.block(["198.51.100.7", OTHER_CLIENT])
+    blocked, customer = {"X-Forwarded-For": "198.51.100.7"}, {"X-Forwarded-For": "198.51.100.8"}
+    assert [node.get("/cached", headers).status for headers in (blocked, customer)] == [403, 200]
+    assert node.get("/cached", customer, source=OTHER_CLIENT).status == 403
+
+
 @pytest.mark.usefixtures("guard")
 def test_only_noindex_adds_the_robots_header(machines: list[Node]) -> None:
     node = machines[2]
     assert "X-Robots-Tag" not in node.get("/cached").headers
-    node.configure("haproxy", cache_enabled=True, edge_enabled=True, trivet_noindex=True)
-    node.kill("haproxy")
-    node.start_proxy()
-    until(lambda: node.uses("web") == 3)
+    restart_with(node, trivet_noindex=True)
     for target in ("/cached", "/media/a.jpg", "/?" + "x" * 20_000):
         assert node.get(target).headers.get_all("X-Robots-Tag") == ["noindex, nofollow"]
