@@ -38,6 +38,8 @@ from trivet.operations.sample_products import add_sample_products
 NETWORKS, RULES, PAIRS, LOAD_SECONDS = 10_000, 100, 12, 3
 VARNISH, PROXY = "cache-main", "haproxy|systemd-journal"
 APPLY_RUNS, RESIZE_RATE = 5, 20
+POLL_SECONDS = 0.3
+"""A request that is not refused yet waits for PHP. A longer timeout would delay the next one."""
 CRAWLERS = ipaddress.IPv4Network("198.18.0.0/23")
 """Reserved for benchmarks (RFC 2544). This machine takes these addresses, and the nodes answer through it."""
 CRAWLER_COUNT, CRAWL_RATE, CRAWL_SECONDS, REQUEST_SECONDS = 500, 50, 40, 30
@@ -47,7 +49,7 @@ CHECKOUT_RATE = 2
 def page_status(environment: Environment, address: str, path: str) -> int:
     """Return the status of a page, or 0 if there is no response."""
     try:
-        with contextlib.closing(HTTPConnection(address, timeout=2)) as connection:
+        with contextlib.closing(HTTPConnection(address, timeout=POLL_SECONDS)) as connection:
             connection.request("GET", path, headers={"Host": environment.description.domain})
             return connection.getresponse().status
     except (OSError, HTTPException):

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
@@ -21,6 +22,7 @@ from trivet.operations.serializable import Serializable
 from trivet.user_input import did_you_mean
 
 ATTEMPTS = 5
+PROMPT_SECONDS = 0.5
 MAX_REASON_LENGTH = 300
 
 
@@ -112,9 +114,12 @@ class Editor:
         enforced = tuple(rule for rule in rules if rule.enforce and rule.kind != rule_set.TRUST)
         enforced = tuple(self._with_admin_routes(rule) if rule.kind == rule_set.ADMIN else rule for rule in enforced)
         if enforced and options.confirm:
-            options.confirm(reports.preview(self._machines, enforced))
-            # The answer may have taken long.
-            self._read()
+            preview = reports.preview(self._machines, enforced)
+            asked = time.monotonic()
+            options.confirm(preview)
+            # Without a prompt, the rules are recent enough: the first node refuses a version that it already has.
+            if time.monotonic() - asked > PROMPT_SECONDS:
+                self._read()
 
     def _with_admin_routes(self, rule: Rule) -> Rule:
         nodes = [node for node in self._machines.responding if node in self._machines.environment.nodes]
