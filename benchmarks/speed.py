@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Measure the speed goals on a lab of three nodes with the demo shop, each beside a baseline from the same run.
 
-Needs root and an otherwise idle machine. All measurements take about 40 minutes on two cores. If TRIVET_MAGENTO names a
-Magento repository, a second lab measures pushes, requests and the guard with a copy of it, in another 40 minutes.
+Needs root and an otherwise idle machine. All measurements take about 45 minutes on two cores. If TRIVET_MAGENTO names a
+Magento repository, a second lab measures pushes, requests and the guard with a copy of it, in another 45 minutes.
 """
 
 from __future__ import annotations
