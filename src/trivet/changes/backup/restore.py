@@ -24,7 +24,7 @@ from trivet.changes.backup.backups import (
 from trivet.changes.deploy.steps import DeploySteps
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.run.events import Listener, RunStarted, StepEnded, StepStarted, progress_logger
-from trivet.changes.run.remote import parse_or_halt, query_reachable
+from trivet.changes.run.remote import flush_shared_files, parse_or_halt, query_reachable
 from trivet.changes.run.tracked_run import TrackedRun, track_run
 from trivet.errors import ChangeHalted, InputError, RemoteError, TrivetError
 from trivet.machines.ansible import run_playbook
@@ -230,6 +230,7 @@ class Restore:
                     with self._step("files"):
                         paths = ("--path", self._request.path, "--into", self._request.into)
                         self._run_backup_command(nodes, reachable_node(nodes), "files", *paths)
+                        flush_shared_files(nodes)
                 case RestoreScope.EVERYTHING:
                     self._restore_everything(nodes, run)
             self._report.seconds = round(time.monotonic() - started, 1)
@@ -281,6 +282,7 @@ class Restore:
             run_playbook(self._environment, "restore/accounts.yml", interruptible=False)
         with self._step("files"):
             self._run_backup_command(nodes, first, "files")
+            flush_shared_files(nodes)
         with self._step("serve"):
             for node in self._environment.machines:
                 nodes.agent(node, "release", "sync", "--wait", "60", timeout=QUERY_SECONDS)

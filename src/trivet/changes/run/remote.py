@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read the agents' responses and the progress of playbooks during a change."""
+"""Run commands on the nodes during a change, and read their responses and the progress of playbooks."""
 
 from __future__ import annotations
 
@@ -10,6 +10,9 @@ from trivet.errors import ChangeHalted, RemoteError
 from trivet.machines.ansible import PlaybookEvent
 from trivet.machines.remote import Nodes, RemoteResult
 from trivet.model import Node
+from trivet.node.specs.files import BRICK
+
+FLUSH_SECONDS = 3600.0
 
 
 def query_reachable(nodes: Nodes, targets: Iterable[Node], *argv: str) -> dict[str, dict[str, Any]]:
@@ -23,6 +26,14 @@ def parse_or_halt(nodes: Nodes, result: RemoteResult, argv: Sequence[str]) -> di
         return nodes.parse_response(result, argv)
     except RemoteError as error:
         raise ChangeHalted(error.message) from error
+
+
+def flush_shared_files(nodes: Nodes) -> None:
+    """Write the bricks to disk, because a sync of the mount does not reach them. An unreachable node heals later."""
+    command = ["sync", "--file-system", str(nodes.environment.terms[BRICK])]
+    for result in nodes.run_on(nodes.environment.nodes, command, FLUSH_SECONDS):
+        if result.reached and result.code != 0:
+            raise ChangeHalted(f"{result.node}: cannot write the shared files to disk: {result.reason}")
 
 
 def log_roles(log: Callable[[str], None]) -> Callable[[PlaybookEvent], None]:

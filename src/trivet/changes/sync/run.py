@@ -12,6 +12,7 @@ from typing import IO, Any
 
 from trivet.changes.backup.backups import reachable_node
 from trivet.changes.backup.verify import stream_backup
+from trivet.changes.run.remote import flush_shared_files
 from trivet.changes.run.tracked_run import TrackedRun, track_run
 from trivet.changes.sync.dumps import DefinerFilter, without_definers
 from trivet.changes.sync.email_scan import has_address_in_name
@@ -67,6 +68,7 @@ def sync(plan: SyncPlan, log: LogFunction) -> dict[str, Any]:
     ):
         for mount in plan.mounts:
             run.result["files"] = run.result.get("files", 0) + _copy_files(plan, mount, log)
+            flush_shared_files(nodes)
             run.lease.check()
         if plan.database:
             database = TargetDatabase(NodeMachine(nodes, writer_of(nodes)), _database_name(plan.target, plan))

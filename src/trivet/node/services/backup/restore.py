@@ -212,6 +212,8 @@ def install(name: str) -> str:
         for path in source.iterdir():
             shutil.move(path, target / path.name)
     run_command(["chown", "--recursive", f"{ACCOUNT}:{ACCOUNT}", str(MARIADB_DIRECTORY)], 600.0)
+    # A move between file systems is a copy, and MariaDB syncs only the files that it writes itself.
+    run_command(["sync", "--file-system", str(kept), str(MARIADB_DIRECTORY)], LOAD_SECONDS)
     run_command(["galera_new_cluster"], START_SECONDS)
     server.remove()
     return str(kept)
