@@ -10,13 +10,12 @@ from pathlib import Path
 import pytest
 
 from tests.failures.commands import trivet
-from tests.grow.server import Server
+from tests.grow.server import LAB, Server
 from tests.labs import wait_until_healthy
 from trivet.changes.run.directories import journals_directory
 from trivet.machines.lab import LabState
 from trivet.paths import labs_directory, shop_directory
 
-LAB = "growing"
 collect_ignore = [
     path.name
     for path in Path(__file__).parent.glob("test_*.py")

@@ -19,6 +19,7 @@ from trivet.machines.lab.search_packages import SEARCH_DIRECTORY
 from trivet.model import Environment
 from trivet.probe import ProbeReport
 
+LAB = "growing"
 STEPS = [step for step in STEP_DESCRIPTIONS if step is not Step.CREATE]
 CHECKSUMS = "cd /srv/glusterfs/*/brick && find . -path '*/media/*' -type f -print0 | sort -z | xargs -0 sha256sum"
 

@@ -8,13 +8,18 @@ import time
 
 import pytest
 
-from tests.failures.commands import Run, describe_failures, incus
+from tests.failures.commands import Run, describe_failures, incus, on
 from tests.grow.server import STEPS, Server
 from tests.labs import wait_until_healthy
+from trivet.changes.grow.plan import Step
 from trivet.containers import instances
 
 pytestmark = pytest.mark.piece(number=3)
 OFF_SECONDS = 20
+FREEZE_BETWEEN_WEIGHT_CHANGES = """
+until mariadb --skip-ssl -Ne "SHOW STATUS LIKE 'wsrep_cluster_weight'" | grep -qw '[34]'; do sleep 0.02; done
+kill -STOP "$(systemctl show --value -p MainPID mariadb)"
+"""
 
 
 def test_the_shop_serves_and_the_growth_is_finished(server: Server) -> None:
@@ -25,8 +30,10 @@ def test_the_shop_serves_and_the_growth_is_finished(server: Server) -> None:
         run = Run(*server.grow)
         for number, step in enumerate(STEPS):
             run.until("step begins", step=step)
-            time.sleep(4)
             name = server.names[1 + number % 2]
+            if step is Step.VOTES:
+                on(name, FREEZE_BETWEEN_WEIGHT_CHANGES)
+            time.sleep(4)
             incus("stop", "--force", name)
             time.sleep(OFF_SECONDS)
             served[step] = subprocess.run(health_page).returncode == 0
@@ -41,6 +48,7 @@ def test_the_shop_serves_and_the_growth_is_finished(server: Server) -> None:
 
     print(describe_failures(server.under_load(grow_with_power_cuts)))
     assert served == dict.fromkeys(STEPS, True)
+    assert '"bootstrapped": true' in on(server.names[0], "journalctl --unit trivet-database-weights")
     wait_until_healthy(server.env)
     assert server.status_variable(0, "wsrep_cluster_weight") == "3"
     server.assert_equal_bricks()

@@ -22,6 +22,7 @@ __database_socket: /run/mysqld/mysqld.sock
 __database_binary_log: "{{ lookup('trivet.commerce.contract', 'backup_binary_log') }}"
 __database_folder: /etc/mysql/mariadb.conf.d
 __database_without_vote: "{{ __database_folder }}/92-trivet-without-vote.cnf"
+__database_weights_unit: trivet-database-weights.service
 
 # Dynamic system variables, used for both the configuration file and SET GLOBAL.
 __database_live: >-

@@ -48,6 +48,8 @@ def zipapp() -> ModuleType:
         "proxy hold db_writer --wait 5",
         "proxy release db_writer --ready one,two --maint three",
         "database applied 12 --wait 3",
+        "database set-weight 3",
+        "database keep-primary --watch 300",
         "proxy wait node-1 --idle-in web,search --timeout 60",
         "proxy wait node-1 --used-in web --timeout 60",
         "proxy sessions",

@@ -222,8 +222,10 @@ def _failure_message(outcome: Mapping[str, Any]) -> str:
             subject = item.get(item.get("ansible_loop_var") or "item", "an item")
             return f"{subject}: {_failure_message({**item, 'results': None})}"
     parts = [str(outcome.get(key) or "").strip() for key in ("msg", "stderr", "detail")]
+    # A task that runs out of `until` retries has no message, or since ansible-core 2.19 a generic one.
+    if outcome.get("attempts") and parts[0].endswith("Unknown error."):
+        parts[0] = ""
     message = "; ".join(part for part in parts if part)[:2000]
-    # A task that runs out of `until` retries has no message.
     return message or (f"gave up after {outcome['attempts']} attempts" if outcome.get("attempts") else "")
 
 

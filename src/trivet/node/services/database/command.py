@@ -26,7 +26,7 @@ from trivet.node.common.errors import AgentError
 from trivet.node.common.wait import attempts, wait_until
 from trivet.node.health.config import MARIADB_DIRECTORY, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
-from trivet.node.services.database import clients
+from trivet.node.services.database import clients, weights
 from trivet.node.services.database import collect as database
 from trivet.node.services.database.election import MemberReport, elect, is_known_uuid, start_mode
 from trivet.node.services.database.facts import DatabaseFacts
@@ -81,6 +81,12 @@ def add_commands(subparsers: Subparsers) -> None:
     close = add_command(commands, "close", run_close, "close idle connections that are not in a transaction")
     close.add_argument("--up-to", type=int, required=True, metavar="NUMBER", help="highest connection ID to close")
     add_seconds(close, "--wait", "time to wait for them to idle")
+    weight = add_command(commands, "set-weight", run_set_weight, "change its Galera weight until it restarts")
+    weight.add_argument("weight", type=int)
+    keep = add_command(
+        commands, "keep-primary", run_keep_primary, "restore the quorum if a member is lost during a weight change"
+    )
+    add_seconds(keep, "--watch", "time to watch")
 
 
 def run_status(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
@@ -116,6 +122,15 @@ def run_close(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
         )
     except NoAnswer as error:
         raise AgentError(str(error)) from error
+
+
+def run_set_weight(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+    weights.set_weight(args.weight)
+    return {"weight": args.weight}
+
+
+def run_keep_primary(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+    return {"bootstrapped": weights.keep_primary(args.watch)}
 
 
 def run_report(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
