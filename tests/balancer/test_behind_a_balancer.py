@@ -11,31 +11,19 @@ from dataclasses import replace
 
 import pytest
 
+from tests.balancer.targets import nodes_up
 from tests.failures.commands import Run, describe_failures, healthy, incus, on, trivet
 from tests.labs import converged
 from trivet.api import converge, measured
 from trivet.errors import InputError
 from trivet.machines.ansible import load_environment
 from trivet.model import Environment
-from trivet.node.specs.gateway import BALANCER_HEALTH_PORT, BALANCER_PORTS, HAPROXY_SOCKET, MODE
+from trivet.node.specs.gateway import BALANCER_HEALTH_PORT, BALANCER_PORTS, MODE
 from trivet.probe import ProbeReport
 from trivet.results import ResultKind, save_results
 
 RATE = 35.0
 SIZE = "12"
-STATES = f"""import socket
-ask = socket.socket(socket.AF_UNIX)
-ask.connect("{HAPROXY_SOCKET.default}")
-ask.sendall(b"show stat -1 4 -1\\n")
-print(*(line.split(",")[17] for line in ask.makefile() if line.startswith("port_")), sep="\\n")
-"""
-
-
-def nodes_up(lab: Environment) -> int:
-    """Return how many nodes the balancer reports as up, on the port that has the fewest."""
-    states = incus("exec", f"{lab.label}-balancer", "--", "python3", "-c", STATES).splitlines()
-    count = len(lab.nodes)
-    return min(sum(state.startswith("UP") for state in port) for port in (states[:count], states[count:]))
 
 
 def until(condition: Callable[[], object], seconds: float) -> None:
@@ -62,7 +50,7 @@ def lab_name() -> str:
 def lab(lab_name: str) -> Environment:
     """Return the lab once it is healthy and the balancer uses all nodes."""
     environment = load_environment(lab_name)
-    until(lambda: nodes_up(environment) == 3 and healthy(lab_name), 600)
+    until(lambda: nodes_up(lab_name) == 3 and healthy(lab_name), 600)
     return environment
 
 
@@ -87,7 +75,7 @@ def test_rollout_keeps_two_nodes_in_the_balancer(lab: Environment) -> None:
 
     def work() -> None:
         run = Run("upscale", lab.label, "--size", SIZE if lab.size != SIZE else "6", "--yes")
-        until(lambda: counts.append(nodes_up(lab)) or run.process.poll() is not None, 2400)
+        until(lambda: counts.append(nodes_up(lab.label)) or run.process.poll() is not None, 2400)
         assert run.ended() == 0, run.error
 
     report = under_load(lab, work)
@@ -106,10 +94,10 @@ def test_dead_node_outage_stays_within_the_documented_limit(lab: Environment) ->
         incus("stop", "--force", dead)
         try:
             time.sleep(promised + 30)
-            assert nodes_up(lab) == 2
+            assert nodes_up(lab.label) == 2
         finally:
             incus("start", dead)
-        until(lambda: nodes_up(lab) == 3 and healthy(lab.label), 600)
+        until(lambda: nodes_up(lab.label) == 3 and healthy(lab.label), 600)
 
     report = under_load(lab, work)
     failing = [second.second for second in report.timeline if second.failures]
@@ -124,7 +112,7 @@ def test_dead_node_outage_stays_within_the_documented_limit(lab: Environment) ->
 def test_replacing_a_node_fails_no_request(lab: Environment) -> None:
     def work() -> None:
         trivet("node", "replace", lab.label, "--node", lab.nodes[2].name, "--yes", timeout=2400)
-        assert nodes_up(lab) == 3
+        assert nodes_up(lab.label) == 3
 
     report = under_load(lab, work)
     assert report.total.failures == 0, describe_failures(report)

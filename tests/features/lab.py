@@ -51,7 +51,7 @@ def running() -> Iterator[LabState]:
             settings = {
                 **{f"{feature}_enabled": True for feature in ENABLED if feature != "metrics"},
                 **servers.enter_context(serving_solr(lab)),
-                **servers.enter_context(serving_certificates(lab)),
+                **servers.enter_context(serving_certificates(lab, f"{lab.gateways[0]}:53")),
                 "backup_repository": f"rest:http://{lab.host_address}:{STORE_PORT}/",
                 "dns_zone": ZONE,
                 "grid_nightly_exports": False,
@@ -70,12 +70,18 @@ def prepare_grid_machine(name: str) -> None:
     It gets this machine's image cache, so that no piece builds an image again. It verifies no backups, which would
     build an image and restore a database in the middle of a test.
     """
-    if "images" in incus("config", "device", "list", name).split():
+    if IMAGES.name in incus("config", "device", "list", name).split():
         return
     on(name, POSTPONE_VERIFICATION)
-    IMAGES.mkdir(parents=True, exist_ok=True)
+    share_directories(name, IMAGES)
+
+
+def share_directories(name: str, *directories: Path) -> None:
+    """Restart a machine with these directories of this machine, at the same paths."""
     instances.stop(name)
-    incus("config", "device", "add", name, "images", "disk", f"source={IMAGES}", f"path={IMAGES}")
+    for directory in directories:
+        directory.mkdir(parents=True, exist_ok=True)
+        incus("config", "device", "add", name, directory.name, "disk", f"source={directory}", f"path={directory}")
     instances.start(name)
 
 
@@ -119,8 +125,8 @@ def serving_solr(lab: LabState) -> Iterator[dict[str, object]]:
 
 
 @contextmanager
-def serving_certificates(lab: LabState) -> Iterator[dict[str, object]]:
-    """Run Pebble, which finds the shop by the nodes' own DNS. Yield the lab's settings for it."""
+def serving_certificates(lab: LabState, name_server: str) -> Iterator[dict[str, object]]:
+    """Run Pebble, which finds the shop by that name server. Yield the lab's settings for it."""
     folder, address = lab.directory / "pebble", lab.host_address
     if not (folder / "pebble.json").exists():
         shutil.rmtree(folder, ignore_errors=True)
@@ -132,16 +138,7 @@ def serving_certificates(lab: LabState) -> Iterator[dict[str, object]]:
         own = {"listenAddress": f"{address}:{AUTHORITY_PORT}", "httpPort": 80, "tlsPort": 443, **files}
         (folder / "pebble.json").write_text(json.dumps({"pebble": own}))
     variables = ["PEBBLE_VA_NOSLEEP=1", "PEBBLE_WFE_NONCEREJECT=0"]
-    command = [
-        "env",
-        "-i",
-        *variables,
-        "/usr/bin/pebble",
-        "-config",
-        "pebble.json",
-        "-dnsserver",
-        f"{lab.gateways[0]}:53",
-    ]
+    command = ["env", "-i", *variables, "/usr/bin/pebble", "-config", "pebble.json", "-dnsserver", name_server]
     with serving(command, address, AUTHORITY_PORT, folder):
         yield {
             "acme_email": f"you@{ZONE}",
