@@ -9,7 +9,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from tests.failures.commands import incus, on
+from tests.failures.commands import describe_failures, incus, on
 from tests.labs import wait_until_healthy
 from trivet.api import measured
 from trivet.changes.grow.plan import STEP_DESCRIPTIONS, Step
@@ -20,6 +20,7 @@ from trivet.model import Environment
 from trivet.probe import ProbeReport
 
 LAB = "growing"
+FAILING_SECONDS = 10
 STEPS = [step for step in STEP_DESCRIPTIONS if step is not Step.CREATE]
 CHECKSUMS = "cd /srv/glusterfs/*/brick && find . -path '*/media/*' -type f -print0 | sort -z | xargs -0 sha256sum"
 
@@ -64,6 +65,11 @@ class Server:
         report, _ = measured(self.load(), self.rate, lambda _listener: work(), contract=self.workload, before=5.0)
         assert report.orders and report.orders.all_found and report.orders.acknowledged > 0, report.orders
         return report
+
+    def assert_serves(self, work: Callable[[], object]) -> None:
+        """Run ``work``, in which a node loses power. That may fail the requests of a few seconds."""
+        report = self.under_load(work)
+        assert report.total.failures <= self.rate * FAILING_SECONDS, describe_failures(report)
 
     def assert_survives_the_first_node(self) -> None:
         """Cut its power under load. All gateway addresses must serve, and no order may be lost."""

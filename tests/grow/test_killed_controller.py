@@ -37,7 +37,7 @@ def test_an_abort_returns_to_one_node_although_a_new_one_is_off(server: Server) 
         incus("stop", "--force", server.names[2])
         trivet("grow", server.env, "--abort", "--yes")
 
-    print(describe_failures(server.under_load(grow_and_abort)))
+    server.assert_serves(grow_and_abort)
     incus("delete", "--force", *server.names[1:])
     wait_until_healthy(server.env)
     assert (set(server.inventory.rglob("*.yml")), server.load().variables) == (files, variables)

@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from tests.failures.commands import Run, describe_failures, incus, on
+from tests.failures.commands import Run, incus, on
 from tests.grow.server import STEPS, Server
 from tests.labs import wait_until_healthy
 from trivet.changes.grow.plan import Step
@@ -46,7 +46,7 @@ def test_the_shop_serves_and_the_growth_is_finished(server: Server) -> None:
             run = Run("grow", server.env, "--resume", "--yes")
         assert run.ended() == 0, run.error
 
-    print(describe_failures(server.under_load(grow_with_power_cuts)))
+    server.assert_serves(grow_with_power_cuts)
     assert served == dict.fromkeys(STEPS, True)
     assert '"bootstrapped": true' in on(server.names[0], "journalctl --unit trivet-database-weights")
     wait_until_healthy(server.env)
