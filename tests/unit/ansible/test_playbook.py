@@ -126,3 +126,15 @@ def test_counts_changes_of_no_log_tasks(tmp_path: Path) -> None:
 """)
     environment = replace(ENVIRONMENT, inventory=tmp_path / "hosts.yml")
     assert [run_playbook(environment, str(playbook)).changed for _ in range(2)] == [2, 0]
+
+
+def test_a_task_that_runs_out_of_retries_says_so(tmp_path: Path) -> None:
+    playbook = tmp_path / "retries.yml"
+    playbook.write_text("""\
+- hosts: localhost
+  gather_facts: false
+  tasks:
+    - {name: Wait, trivet.commerce.command: {cmd: "true"}, until: false, retries: 1, delay: 0}
+""")
+    with pytest.raises(PlaybookError, match=r"Wait: failed: gave up after \d+ attempts"):
+        run_on_controller(str(playbook), {})
