@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 import ssl
 import subprocess
+import sys
 from collections.abc import Iterator
 from urllib.request import ProxyHandler, Request, build_opener
 
@@ -25,11 +26,11 @@ from trivet.paths import collection_root
 pytestmark = pytest.mark.piece(number=4)
 NAME_SERVER, NAME_SERVER_PORT, MANAGEMENT_PORT = "127.0.0.1", 8107, 8108
 INSTALL = """
-apt-get --quiet=2 update && apt-get --quiet=2 --yes --no-install-recommends install git python3-venv >/dev/null
-git clone --quiet /root/trivet.bundle source
+apt-get --quiet=2 update && apt-get --quiet=2 --yes --no-install-recommends install python3-venv >/dev/null
 python3 -m venv venv
-PIP_CERT=/root/authorities.pem venv/bin/pip install --quiet --no-compile git+file:///root/source
+venv/bin/pip install --quiet --no-compile --no-index --find-links {wheels} trivet
 ln -s /root/venv/bin/trivet /usr/local/bin/
+cp -r "$(venv/bin/python -c 'import trivet.paths; print(trivet.paths.shop_directory())')" project
 """
 
 
@@ -55,14 +56,16 @@ def issuer(address: str) -> str:
 
 
 def install_trivet(lab: LabState) -> None:
-    server, bundle = lab.nodes[0].name, lab.directory / "trivet.bundle"
+    """A lab's machines cannot reach PyPI, so the wheels come from this machine."""
+    server, wheels, pip = lab.nodes[0].name, lab.directory / "wheels", [sys.executable, "-m", "pip", "--quiet"]
+    subprocess.run([*pip, "wheel", "--no-deps", "--wheel-dir", wheels, collection_root()], check=True)
+    python = run("python3 --version").split()[1]
+    options = ["--only-binary=:all:", "--python-version", python, "--dest", wheels]
+    subprocess.run([*pip, "download", *options, *wheels.glob("trivet-*.whl")], check=True)
     incus("config", "set", server, "limits.cpu=2", "limits.memory=8GiB")
-    share_directories(server, IMAGES, SEARCH_DIRECTORY)
-    subprocess.run(["git", "bundle", "create", "--quiet", bundle, "HEAD"], cwd=collection_root(), check=True)
-    incus("file", "push", str(bundle), f"{server}/root/")
-    # This machine may reach PyPI through a proxy with its own certificate authority.
-    incus("file", "push", "/etc/ssl/certs/ca-certificates.crt", f"{server}/root/authorities.pem")
-    run(INSTALL)
+    share_directories(server, IMAGES, SEARCH_DIRECTORY, wheels)
+    run("systemctl is-system-running --wait || :")
+    run(INSTALL.format(wheels=wheels))
 
 
 def copy_ssh_key(lab: LabState) -> None:
@@ -92,7 +95,7 @@ def lab() -> Iterator[LabState]:
         (settings := lab.directory / "acme.yml").write_text(json.dumps({"acme_enabled": True, **acme}))
         incus("file", "push", str(settings), f"{LAB}-1/root/shop/group_vars/all/")
         run("trivet converge shop")
-        run("trivet deploy shop source/demo/store --yes")
+        run("trivet deploy shop project --yes")
         wait_until_healthy()
         yield lab
 
