@@ -8,6 +8,7 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   vars:
     # One package transaction, as in site.yml. The defaults of the imported roles are in scope.
     base_packages_of_roles: >-

@@ -7,6 +7,7 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   vars:
     grow_roles_of_steps: {database: database, sessions: redis, search: search, queues: rabbitmq}
   tasks:

@@ -7,6 +7,7 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Gather node facts
       trivet.commerce.node_facts:
@@ -22,6 +23,7 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Gather node facts
       trivet.commerce.node_facts:
@@ -37,6 +39,7 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Restart an engine that uses single-node discovery
       ansible.builtin.include_role:
@@ -48,6 +51,7 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Set up the search engine
       ansible.builtin.include_role:
