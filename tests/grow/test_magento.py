@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import os
+import re
 import subprocess
 import sys
 import time
@@ -25,6 +26,17 @@ from trivet.paths import collection_root
 
 RATE = 2.0
 MEMORY = ("8GiB", "4GiB", "4GiB")
+SESSIONS = 10
+
+
+def form_key(address: str, cookies: Path) -> str:
+    """Return the random value that Magento stores in a visitor's session. The first request starts the session."""
+    # The Redis session handler expires the sessions of bots, such as curl, early.
+    browser = ["curl", "-fsSm60", "-AMozilla/5.0", "-b", cookies, "-c", cookies, "--noproxy", "*"]
+    url = ["--resolve", f"shop.example:80:{address}", "http://shop.example/customer/account/login/"]
+    return re.findall(
+        r'name="form_key" type="hidden" value="(\w+)"', subprocess.check_output([*browser, *url], text=True)
+    )[0]
 
 
 @pytest.fixture(scope="module")
@@ -60,12 +72,19 @@ def test_one_server_takes_orders(shop: Server) -> None:
     wait_until_healthy(shop.env)
 
 
-def test_growth_fails_no_request_and_loses_nothing(shop: Server) -> None:
+def test_growth_fails_no_request_and_loses_nothing(shop: Server, tmp_path: Path) -> None:
+    def form_keys(address: str) -> list[str]:
+        return [form_key(address, tmp_path / f"cookies-{number}") for number in range(SESSIONS)]
+
+    # A session with a single request expires after ten minutes.
+    sessions = form_keys(shop.lab.nodes[0].address)
+    assert len(set(sessions)) == SESSIONS and form_keys(shop.lab.nodes[0].address) == sessions
     report = shop.under_load(lambda: print(trivet(*shop.grow, timeout=COMMAND_SECONDS).stdout))
     print(report.total, report.orders)
     assert report.total.failures == 0, describe_failures(report)
     wait_until_healthy(shop.env)
     shop.assert_equal_bricks()
+    assert [form_keys(address) for address in shop.lab.gateways] == [sessions] * 3
 
 
 def test_the_first_node_loses_power_and_no_order_is_lost(shop: Server) -> None:
