@@ -55,3 +55,9 @@ def test_a_member_that_may_have_been_alone_is_not_bootstrapped(server, states):
     with pytest.raises(AgentError):
         weights.keep_primary(30)
     assert not changes
+
+
+def test_a_bootstrap_without_effect_is_an_error(server):
+    server(PRIMARY, PAIR)
+    with pytest.raises(AgentError, match="still not in a primary component"):
+        weights.keep_primary(0.01)

@@ -37,14 +37,16 @@ def keep_primary(seconds: float) -> bool:
     for _ in attempts(seconds, POLL_SECONDS):
         primary, size = _component()
         if primary and bootstrapped:
-            break
+            return True
         if not primary:
             if size < 2:
                 raise AgentError("MariaDB has lost both other members, which may have a quorum")
             # Galera ignores this while the membership is changing.
             _set_provider_option("pc.bootstrap", 1)
             bootstrapped = True
-    return bootstrapped
+    if bootstrapped:
+        raise AgentError("MariaDB is still not in a primary component after pc.bootstrap")
+    return False
 
 
 def _component() -> tuple[bool, int]:
