@@ -12,7 +12,7 @@ from trivet.machines.remote import Nodes, RemoteResult
 from trivet.node.specs.files import BRICK
 
 
-def flush(monkeypatch, codes):
+def flush(monkeypatch, codes, count=3):
     commands = {}
 
     def run(_nodes, node, command, _timeout):
@@ -20,7 +20,7 @@ def flush(monkeypatch, codes):
         return RemoteResult(node.name, codes.get(node.name, 0), "", "Input/output error")
 
     monkeypatch.setattr(Nodes, "run", run)
-    with Nodes(environment()) as nodes:
+    with Nodes(environment(count)) as nodes:
         flush_shared_files(nodes)
     return commands
 
@@ -33,3 +33,9 @@ def test_every_brick_is_synced_and_an_unreachable_node_is_no_error(monkeypatch):
 def test_a_disk_error_fails_the_run(monkeypatch):
     with pytest.raises(ChangeHalted, match="node-3: cannot write the shared files to disk: Input/output error"):
         flush(monkeypatch, {"node-3": 1})
+
+
+@pytest.mark.parametrize(("count", "unreachable"), [(1, NAMES[:1]), (3, NAMES[:2])])
+def test_a_majority_must_have_synced(monkeypatch, count, unreachable):
+    with pytest.raises(ChangeHalted, match="node-1: cannot write"):
+        flush(monkeypatch, dict.fromkeys(unreachable, 255), count)

@@ -29,10 +29,12 @@ def parse_or_halt(nodes: Nodes, result: RemoteResult, argv: Sequence[str]) -> di
 
 
 def flush_shared_files(nodes: Nodes) -> None:
-    """Write the bricks to disk, because a sync of the mount does not reach them. An unreachable node heals later."""
+    """Write the bricks to disk, because a sync of the mount does not reach them. One unreachable node heals later."""
     command = ["sync", "--file-system", str(nodes.environment.terms[BRICK])]
-    for result in nodes.run_on(nodes.environment.nodes, command, FLUSH_SECONDS):
-        if result.reached and result.code != 0:
+    results = nodes.run_on(nodes.environment.nodes, command, FLUSH_SECONDS)
+    has_majority = 2 * sum(result.reached for result in results) > len(results)
+    for result in results:
+        if result.code != 0 and (result.reached or not has_majority):
             raise ChangeHalted(f"{result.node}: cannot write the shared files to disk: {result.reason}")
 
 
