@@ -15,6 +15,9 @@ from typing import IO
 
 from trivet.errors import GridError
 
+EXIT_WITH_PARENT = ("setpriv", "--pdeathsig", "TERM", "--")
+"""A prefix for a program that must not outlive this process, whose lease expires if it gets SIGKILL."""
+
 
 def run(
     command: Sequence[str],

@@ -9,6 +9,7 @@ from collections.abc import Callable, Sequence
 
 from trivet.changes.run.lease import HeldLease
 from trivet.changes.run.tracked_run import track_run
+from trivet.containers.shell import EXIT_WITH_PARENT
 from trivet.errors import InputError, LeaseHeld
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
@@ -16,8 +17,6 @@ from trivet.node.health.facts import LeaseMode
 
 LEASE_CHECK_SECONDS = 2.0
 TERMINATE_TIMEOUT_SECONDS = 30.0
-# If this process gets SIGKILL, its lease expires. setpriv(1) makes the kernel terminate the program in that case.
-EXIT_WITH_PARENT = ("setpriv", "--pdeathsig", "TERM", "--")
 
 
 def run_exclusively(

@@ -4,8 +4,11 @@
 from __future__ import annotations
 
 import signal
+import subprocess
 import sys
+import time
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
@@ -39,12 +42,12 @@ def pressed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[list[st
         cancelled = signal_handler() if cancel_callback is None else cancel_callback
         signal.raise_signal(signal.SIGINT)
         seen.append("the playbook is ended" if cancelled() else "the playbook goes on")
-        return SimpleNamespace(rc=0)
+        return SimpleNamespace(rc=0, config=SimpleNamespace(command=[]), run=lambda: None)
 
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
     (tmp_path / "password").write_text("dummy password\n")
     monkeypatch.setenv("TRIVET_VAULT_PASSWORD_FILE", str(tmp_path / "password"))
-    monkeypatch.setattr(ansible_runner, "run", run)
+    monkeypatch.setattr(ansible_runner.interface, "init_runner", run)
     before = signal.signal(signal.SIGINT, lambda *_: seen.append("stop requested"))
     yield seen
     signal.signal(signal.SIGINT, before)
@@ -138,3 +141,35 @@ def test_a_task_that_runs_out_of_retries_says_so(tmp_path: Path) -> None:
 """)
     with pytest.raises(PlaybookError, match=r"Wait: failed: gave up after \d+ attempts"):
         run_on_controller(str(playbook), {})
+
+
+def test_the_playbook_ends_when_its_caller_is_killed(tmp_path: Path) -> None:
+    playbook, marker = tmp_path / "slow.yml", tmp_path / "started"
+    playbook.write_text(f"""\
+- hosts: localhost
+  gather_facts: false
+  tasks:
+    - trivet.commerce.command: {{argv: [sh, -c, "touch {marker}; sleep 60"]}}
+""")
+
+    def wait_for(condition) -> None:
+        deadline = time.monotonic() + 30
+        while not condition():
+            assert time.monotonic() < deadline
+            time.sleep(0.1)
+
+    def is_running() -> bool:
+        for arguments in Path("/proc").glob("[0-9]*/cmdline"):
+            with suppress(OSError):
+                if bytes(playbook) in arguments.read_bytes().split(b"\0"):
+                    return True
+        return False
+
+    program = f"from trivet.machines.ansible import run_on_controller; run_on_controller({str(playbook)!r}, {{}})"
+    with subprocess.Popen([sys.executable, "-c", program]) as caller:
+        try:
+            wait_for(marker.exists)
+            assert is_running()
+        finally:
+            caller.kill()
+    wait_for(lambda: not is_running())

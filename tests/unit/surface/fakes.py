@@ -303,9 +303,11 @@ def fake_ansible():
         task = {"host": "node-1", "role": "trivet.commerce.base", "task": "A task", "duration": 0.5}
         event_handler({"event": "playbook_on_task_start", "event_data": task})
         event_handler({"event": "runner_on_ok", "event_data": {**task, "res": {"changed": True}}})
-        return types.SimpleNamespace(rc=0)
+        return types.SimpleNamespace(rc=0, config=types.SimpleNamespace(command=[]), run=lambda: None)
 
-    sys.modules["ansible_runner"] = types.SimpleNamespace(run=run)
+    sys.modules["ansible_runner"] = sys.modules["ansible_runner.interface"] = types.SimpleNamespace(
+        run=run, init_runner=run
+    )
 
 
 class Server(socketserver.ThreadingTCPServer):

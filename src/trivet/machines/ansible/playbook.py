@@ -20,6 +20,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from trivet.containers.shell import EXIT_WITH_PARENT
 from trivet.errors import PlaybookError, TrivetError
 from trivet.machines.ansible.settings import ansible_environment
 from trivet.model.environment import Environment
@@ -100,7 +101,7 @@ def run_playbook(
         PlaybookError: A task failed or a node was unreachable.
     """
     # Imported here: most commands run no playbook.
-    import ansible_runner
+    from ansible_runner.interface import init_runner
 
     result = PlaybookResult()
     base = ensure_directory(cache_directory() / "runs")
@@ -109,7 +110,7 @@ def run_playbook(
     # ansible-runner does not restore these handlers, and its own would swallow every later Ctrl-C.
     handlers = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
     try:
-        run = ansible_runner.run(
+        run = init_runner(
             private_data_dir=str(private_data_dir),
             # Relative paths in the inventory resolve from here, as with ansible-playbook.
             project_dir=str(Path.cwd()),
@@ -126,6 +127,10 @@ def run_playbook(
             cancel_callback=None if interruptible else (lambda: False),
             timeout=int(timeout),
         )
+        # ansible-runner ignores SIGHUP in the playbook, which would otherwise go on changing nodes without a lease.
+        if shutil.which(EXIT_WITH_PARENT[0]):
+            run.config.command[:0] = EXIT_WITH_PARENT
+        run.run()
         _raise_on_failure(run, result, playbook)
     finally:
         if threading.current_thread() is threading.main_thread():
