@@ -32,11 +32,11 @@ SESSIONS = 10
 def form_key(address: str, cookies: Path) -> str:
     """Return the random value that Magento stores in a visitor's session. The first request starts the session."""
     # The Redis session handler expires the sessions of bots, such as curl, early.
-    browser = ["curl", "-fsSm60", "-AMozilla/5.0", "-b", cookies, "-c", cookies, "--noproxy", "*"]
-    url = ["--resolve", f"shop.example:80:{address}", "http://shop.example/customer/account/login/"]
-    return re.findall(
-        r'name="form_key" type="hidden" value="(\w+)"', subprocess.check_output([*browser, *url], text=True)
-    )[0]
+    browser = ["curl", "-fksSm60", "-AMozilla/5.0", "-b", cookies, "-c", cookies, "--noproxy", "*"]
+    url = ["--resolve", f"shop.example:443:{address}", "https://shop.example/customer/account/login/"]
+    page = subprocess.check_output([*browser, *url], text=True)
+    assert "form_key" not in cookies.read_text(), "Magento would restore the value from this cookie"
+    return re.findall(r'name="form_key" type="hidden" value="(\w+)"', page)[0]
 
 
 @pytest.fixture(scope="module")
