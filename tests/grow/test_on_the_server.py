@@ -18,6 +18,7 @@ from tests.failures.commands import incus, on, trivet
 from tests.features.lab import IMAGES, ZONE, serving, serving_certificates, share_directories
 from tests.grow.server import LAB
 from tests.templates.edge import until
+from trivet.containers.instances import enable_nested_lxcfs
 from trivet.containers.machine import install_packages
 from trivet.machines.lab import LabState
 from trivet.machines.lab.search_packages import SEARCH_DIRECTORY
@@ -26,7 +27,7 @@ from trivet.paths import collection_root
 pytestmark = pytest.mark.piece(number=4)
 NAME_SERVER, NAME_SERVER_PORT, MANAGEMENT_PORT = "127.0.0.1", 8107, 8108
 INSTALL = """
-apt-get --quiet=2 update && apt-get --quiet=2 --yes --no-install-recommends install python3-venv >/dev/null
+apt-get --quiet=2 update && apt-get --quiet=2 --yes --no-install-recommends install git python3-venv >/dev/null
 python3 -m venv venv
 venv/bin/pip install --quiet --no-compile --no-index --find-links {wheels} trivet
 ln -s /root/venv/bin/trivet /usr/local/bin/
@@ -63,6 +64,7 @@ def install_trivet(lab: LabState) -> None:
     options = ["--only-binary=:all:", "--python-version", python, "--dest", wheels]
     subprocess.run([*pip, "download", *options, *wheels.glob("trivet-*.whl")], check=True)
     incus("config", "set", server, "limits.cpu=2", "limits.memory=8GiB")
+    enable_nested_lxcfs(server)
     share_directories(server, IMAGES, SEARCH_DIRECTORY, wheels)
     run("systemctl is-system-running --wait || :")
     run(INSTALL.format(wheels=wheels))

@@ -28,6 +28,8 @@ from trivet.version import trivet_version
 UNEXPECTED = 3
 BROKEN_PIPE = 141
 """The exit code that shells report for SIGPIPE."""
+PROGRAM_PACKAGES = {"git": "git", "ssh": "openssh-client", "ssh-keygen": "openssh-client"}
+"""The Debian packages of the programs that the controller requires."""
 UNUSED_BY_HELP = {"rich.markdown": "Markdown", "rich.traceback": "Traceback"}
 """Classes that Typer's help formatter imports, by module. Trivet uses neither, and they take a third of the time."""
 
@@ -96,7 +98,9 @@ def report_errors() -> Iterator[None]:
         sys.exit(BROKEN_PIPE)
     except Exception as error:
         log = _write_log(error)
-        if isinstance(error, OSError) and error.filename:
+        if isinstance(error, FileNotFoundError) and (package := PROGRAM_PACKAGES.get(error.filename)):
+            _print_error(f"{error.filename} is not installed", f"apt-get install {package}")
+        elif isinstance(error, OSError) and error.filename:
             # For example a full disk or a missing permission, which the system's message explains.
             _print_error(f"{error.filename}: {error.strerror}", f"see {log} for details")
         else:

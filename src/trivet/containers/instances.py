@@ -131,7 +131,7 @@ def _push(instance: str, path: str, text: str, mode: str = "0644") -> None:
 
 
 def enable_nested_lxcfs(name: str) -> None:
-    """Create /var/lib/lxcfs in a stopped instance, so that nested containers can use the host's lxcfs.
+    """Create /var/lib/lxcfs in an instance, so that after its next start nested containers can use the host's lxcfs.
 
     The ``lxc.mount.hook`` of lxcfs mounts it at start only if the directory exists; the package creates it too late.
     """

@@ -180,8 +180,16 @@ def _start_lxcfs() -> None:
     for _ in attempts(LXCFS_SECONDS, 0.1):
         if not (problem := _lxcfs_problem()):
             return
-    log = "journalctl -u lxcfs -n 20" if is_systemd_running() else f"tail {RUN_DIRECTORY}/lxcfs.log"
-    raise GridError(f"lxcfs is not serving the files that containers need: {problem}", log)
+    raise GridError(f"lxcfs is not serving the files that containers need: {problem}", _lxcfs_advice())
+
+
+def _lxcfs_advice() -> str:
+    if not is_systemd_running():
+        return f"tail {RUN_DIRECTORY}/lxcfs.log"
+    # Its unit does not start in a container. LXC mounts the host's lxcfs at boot, once the directory exists.
+    if succeeds(["systemd-detect-virt", "--quiet", "--container"]):
+        return f"reboot this container, so that its host mounts {LXCFS_MOUNT}"
+    return "journalctl -u lxcfs -n 20"
 
 
 def _lxcfs_problem() -> str:

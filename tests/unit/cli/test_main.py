@@ -67,6 +67,13 @@ def test_log_falls_back_to_a_temporary_directory(
     assert next(home.glob("trivet-error-*/*.log")).name in capsys.readouterr().err
 
 
+@pytest.mark.usefixtures("home")
+def test_a_missing_program_names_its_package(capsys: pytest.CaptureFixture[str]) -> None:
+    with pytest.raises(SystemExit), report_errors():
+        subprocess.run(["ssh"], env={"PATH": "/nonexistent"})
+    assert capsys.readouterr().err == "error: ssh is not installed\n  next: apt-get install openssh-client\n"
+
+
 def test_broken_pipe_exits_quietly(tmp_path: Path) -> None:
     program = (
         "from trivet.cli.main import report_errors\nwith report_errors():\n  while True: print('x' * 999, flush=True)"

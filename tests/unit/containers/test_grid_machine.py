@@ -48,3 +48,10 @@ def test_reports_a_missing_mirror(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
     (tmp_path / "sources.list").write_text("deb mirror+file:/nowhere bookworm main\n")
     with pytest.raises(GridError, match="no Debian mirror"):
         machine.debian_mirror()
+
+
+@pytest.mark.parametrize(("is_container", "advice"), [(True, "reboot this container"), (False, "journalctl")])
+def test_advice_for_missing_lxcfs(is_container: bool, advice: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(machine, "is_systemd_running", lambda: True)
+    monkeypatch.setattr(machine, "succeeds", lambda _command: is_container)
+    assert machine._lxcfs_advice().startswith(advice)
