@@ -127,7 +127,7 @@ def run_playbook(
             cancel_callback=None if interruptible else (lambda: False),
             timeout=int(timeout),
         )
-        # ansible-runner ignores SIGHUP in the playbook, which would otherwise go on changing nodes without a lease.
+        # ansible-runner ignores SIGHUP in the playbook, which would otherwise keep changing nodes without a lease.
         if shutil.which(EXIT_WITH_PARENT[0]):
             run.config.command[:0] = EXIT_WITH_PARENT
         run.run()
