@@ -127,6 +127,14 @@ def test_converge_sets_up_the_clock_and_the_kernel(machine: Machine) -> None:
     assert machine.run("sysctl --values vm.swappiness kernel.kptr_restrict").split() == ["10", "2"]
 
 
+@pytest.mark.usefixtures("converged")
+def test_converge_writes_its_files_to_disk(machine: Machine) -> None:
+    # ext4 reports data that is only in memory as "delalloc".
+    extents = machine.run("echo new > /etc/unsynced && find /etc -type f -exec filefrag -v {} + && rm /etc/unsynced")
+    unsynced = [part.split()[0] for part in extents.split("File size of ") if "delalloc" in part]
+    assert unsynced == ["/etc/unsynced"]
+
+
 def test_second_converge_changes_nothing(machine: Machine, converged: Path) -> None:
     assert converge(machine, converged, "--full") == []
 

@@ -21,6 +21,7 @@ OWNER = {"owner": str(os.getuid()), "group": str(os.getgid())}
 def record(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(drift, "RECORD", tmp_path / "record.json")
+    monkeypatch.setattr(drift, "MANAGED_DIRECTORIES", ("/proc",))
 
     def record_roles(**roles):
         text = json.dumps({name: {"inputs": "abc", "checks": checks} for name, checks in roles.items()})

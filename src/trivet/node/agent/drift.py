@@ -26,7 +26,9 @@ from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.command import run_command
 
 RECORD = Path("/var/lib/trivet/converged.json")
+MANAGED_DIRECTORIES = ("/etc", "/usr/local", "/var/lib/trivet")
 TIMEOUT_SECONDS = 20.0
+SYNC_SECONDS = 35.0
 PARALLEL_SCRIPTS = 4
 UNIT_STATES = {
     "active": ("active", "reloading"),
@@ -55,6 +57,8 @@ def run_check(_args: argparse.Namespace, _config: Config) -> Response:
 
 def run_record(_args: argparse.Namespace, _config: Config) -> Response:
     converged = json.load(sys.stdin)
+    # Ansible does not sync, so a power failure soon after a converge would leave its new files empty.
+    run_command(["sync", "--file-system", *MANAGED_DIRECTORIES], SYNC_SECONDS)
     roles = _read() | converged
     outputs = _run_scripts(roles)
     for check in _checks(converged, ["script"]):
