@@ -14,7 +14,7 @@ from trivet.node.common.errors import AgentError
 from trivet.node.common.symptom import RepairAction, Symptom
 from trivet.node.services.redis import resync as redis_copy
 from trivet.node.services.redis.facts import RedisFacts, RedisInstance, SentinelView
-from trivet.node.services.redis.repair import RESYNC
+from trivet.node.services.redis.repair import RESYNC, TRUNCATE
 
 PRIMARY = RedisInstance(role="master", used_memory=1000)
 REPLICA = RedisInstance(role="slave", primary_address="10.0.0.1", primary_link_up=True)
@@ -40,7 +40,11 @@ def test_other_crashing_units_have_no_repair(unit: str) -> None:
 
 def test_never_resynchronizes_a_primary() -> None:
     assert flapping(views.healthy(), "n1").remedy is None
-    assert flapping(views.healthy(count=1), "n1").remedy is None
+
+
+def test_single_node_truncates_its_session_log() -> None:
+    assert flapping(views.healthy(count=1), "n1").remedy == RepairAction(TRUNCATE, ("session",))
+    assert flapping(views.healthy(count=1), "n1", "redis-cache").remedy is None
 
 
 def test_no_resync_without_a_working_primary() -> None:
@@ -213,3 +217,9 @@ def test_a_bounded_number_of_sets_is_kept(node: Node) -> None:
         (node.home / "damaged" / moment).mkdir(parents=True)
     place = Path(redis_copy.quarantine_files(node.home))
     assert sorted(path.name for path in (node.home / "damaged").iterdir()) == ["20260103T000000Z", place.name]
+
+
+def test_a_cluster_member_never_truncates_its_log(node: Node) -> None:
+    with pytest.raises(AgentError, match="only on a single node"):
+        redis_copy.truncate_log("session", views.config(1), node.folder)
+    assert node.ran == []

@@ -23,6 +23,8 @@ FOLLOW = "follow"
 """Make an instance a replica."""
 RESYNC = "fresh copy"
 """Quarantine a replica's corrupt files and resync it from the primary."""
+TRUNCATE = "truncate log"
+"""Drop the corrupt end of a single node's append-only file."""
 CALL_SECONDS = 3.0
 
 
@@ -91,6 +93,11 @@ def _resync(arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, An
     return resync.resync_replica(name, primary, config)
 
 
+def _truncate(arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
+    (name,) = arguments
+    return resync.truncate_log(name, config)
+
+
 def _down_units(config: NodeConfig, up: UpServers) -> tuple[str, ...]:
     """Return the instances that have no role on this node, or that do not have exactly one primary."""
     missing = []
@@ -104,8 +111,10 @@ def _down_units(config: NodeConfig, up: UpServers) -> tuple[str, ...]:
 
 
 def _crash_loop_repair(view: View, unit: str) -> RepairAction | None:
-    """Resync a crash-looping replica from its primary. Other crash loops have no automatic repair."""
+    """Resync a crash-looping replica, or truncate a single node's session log. Other crash loops have no repair."""
     name = unit.removeprefix("redis-")
+    if name == "session" and len(view.config.members) == 1:
+        return RepairAction(TRUNCATE, (name,))
     primary = _elected_primary(view, name) if name in INSTANCES else None
     return None if primary is None else RepairAction(RESYNC, (name, primary))
 
@@ -126,7 +135,7 @@ def _liveness_checks(config: NodeConfig, deadline: Deadline) -> Mapping[str, Liv
 
 REPAIR = Repair(
     symptoms=symptoms,
-    acts={FOLLOW: _follow, RESYNC: _resync},
+    acts={FOLLOW: _follow, RESYNC: _resync, TRUNCATE: _truncate},
     pulse=_liveness_checks,
     unserved=_down_units,
     after_falls=_crash_loop_repair,

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Recover a Redis replica with corrupt data files: quarantine the files and resync from the primary.
+"""Recover a Redis instance with corrupt data files. A replica resyncs, and a single node truncates its log.
 
-Files are moved only if the instance is stopped, Redis's own checker rejects them, and the Sentinels name another node
-as the primary. Nothing is deleted except the oldest quarantined sets.
+Files are changed only if the instance is stopped and Redis's own checker rejects them. They are moved only if the
+Sentinels name another node as the primary. The corrupt files are quarantined; only the oldest such sets are deleted.
 """
 
 from __future__ import annotations
@@ -24,7 +24,8 @@ from trivet.node.specs.redis import ENGINE, INSTANCES
 
 HELPER = "/usr/local/lib/trivet/redis-node"
 """Installed by the redis role. Corrects the instance's saved role, as it does before every start."""
-DATA_FILES = ("appendonlydir", "dump.rdb")
+LOG_DIRECTORY = "appendonlydir"
+DATA_FILES = (LOG_DIRECTORY, "dump.rdb")
 """The files that an instance loads at startup."""
 QUARANTINE_DIRECTORY = "damaged"
 """Subdirectory of the data directory, with one timestamped set of files per recovery. Redis ignores it."""
@@ -62,6 +63,25 @@ def resync_replica(name: str, primary: str, config: NodeConfig, directory: Path 
     return f"{damage}; moved the files to {quarantine_dir}; {name} resynced from {primary} in {seconds:.0f} s"
 
 
+def truncate_log(name: str, config: NodeConfig, directory: Path = REDIS_DIRECTORY) -> str:
+    """Quarantine a copy of a single node's append-only file, and drop its commands from the first corrupt one on."""
+    if len(config.members) > 1:
+        raise AgentError("the log is truncated only on a single node; other members may have all of its data")
+    unit, data_dir, engine = f"redis-{name}", directory / name, config.terms[ENGINE]
+    run_command(["systemctl", "stop", unit], SYSTEMD_SECONDS)
+    try:
+        damage = find_corruption(data_dir, engine)
+        log_dir = data_dir / LOG_DIRECTORY
+        _require_disk_space(data_dir, sum(path.stat().st_size for path in log_dir.iterdir()))
+        quarantine_dir = _new_quarantine_directory(data_dir)
+        shutil.copytree(log_dir, quarantine_dir / LOG_DIRECTORY)
+        checker, manifest = next(check_commands(data_dir, engine))
+        run_command(["sh", "-c", 'echo y | "$0" --fix "$1"', checker, manifest], CHECK_SECONDS)
+    finally:
+        run_command(["systemctl", "start", "--no-block", unit], SYSTEMD_SECONDS)
+    return f"{damage}; copied the files to {quarantine_dir}; dropped the writes after the corruption"
+
+
 def find_corruption(data_dir: Path, engine: str) -> str:
     """Describe the corruption that the engine's checker finds. Raise AgentError if it finds none or cannot run."""
     for argv in check_commands(data_dir, engine):
@@ -74,7 +94,7 @@ def find_corruption(data_dir: Path, engine: str) -> str:
 
 def check_commands(data_dir: Path, engine: str) -> Iterator[list[str]]:
     """Yield the command that checks the append-only file or, if there is none, the snapshot."""
-    manifests = sorted((data_dir / "appendonlydir").glob("*.manifest"))
+    manifests = sorted((data_dir / LOG_DIRECTORY).glob("*.manifest"))
     if manifests:
         yield [f"{engine}-check-aof", str(manifests[0])]
     elif (data_dir / "dump.rdb").exists():
@@ -82,15 +102,21 @@ def check_commands(data_dir: Path, engine: str) -> Iterator[list[str]]:
 
 
 def quarantine_files(data_dir: Path) -> str:
-    """Move the data files to a new directory and return its path. Delete the oldest such directories."""
-    target = data_dir / QUARANTINE_DIRECTORY / time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-    target.mkdir(parents=True)
+    """Move the data files to a new directory and return its path."""
+    target = _new_quarantine_directory(data_dir)
     for name in DATA_FILES:
         with contextlib.suppress(FileNotFoundError):
             (data_dir / name).rename(target / name)
+    return str(target)
+
+
+def _new_quarantine_directory(data_dir: Path) -> Path:
+    """Create it, and delete the oldest ones."""
+    target = data_dir / QUARANTINE_DIRECTORY / time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    target.mkdir(parents=True)
     for old in sorted((data_dir / QUARANTINE_DIRECTORY).iterdir())[:-QUARANTINE_SETS_TO_KEEP]:
         shutil.rmtree(old)
-    return str(target)
+    return target
 
 
 def _require_replica_role(name: str, primary: str, data_dir: Path, config: NodeConfig) -> None:
@@ -112,7 +138,9 @@ def _require_disk_space(data_dir: Path, size: int) -> None:
     status = os.statvfs(data_dir)
     free = status.f_bavail * status.f_frsize
     if free < size + SPARE_BYTES:
-        raise AgentError(f"{data_dir} has {free // 2**20} MiB free; a resync needs {(size + SPARE_BYTES) // 2**20} MiB")
+        raise AgentError(
+            f"{data_dir} has {free // 2**20} MiB free; the repair needs {(size + SPARE_BYTES) // 2**20} MiB"
+        )
 
 
 def _require_primary(name: str, primary: str, config: NodeConfig) -> RedisInstance:
