@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import os
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -223,3 +225,30 @@ def test_a_cluster_member_never_truncates_its_log(node: Node) -> None:
     with pytest.raises(AgentError, match="only on a single node"):
         redis_copy.truncate_log("session", views.config(1), node.folder)
     assert node.ran == []
+
+
+def truncate(node: Node) -> str:
+    config = views.config(1)
+    return redis_copy.truncate_log("session", replace(config, members=config.members[:1]), node.folder)
+
+
+def test_truncation_fails_if_the_instance_does_not_start(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+    def command(words: list[str], seconds: float) -> None:
+        if words == ["systemctl", "start", "redis-session"]:
+            raise ProgramFailed("Job for redis-session.service failed")
+        node.command(words, seconds)
+
+    monkeypatch.setattr(redis_copy, "run_command", command)
+    with pytest.raises(AgentError, match="Job for redis-session"):
+        truncate(node)
+
+
+def test_failed_copy_keeps_the_log_and_the_earlier_copies(node: Node) -> None:
+    earlier = [node.home / "damaged" / name for name in ("20200101T000000Z", "20200102T000000Z")]
+    for directory in earlier:
+        directory.mkdir(parents=True)
+    os.mkfifo(node.home / "appendonlydir/cannot-be-copied")
+    with pytest.raises(OSError, match="named pipe"):
+        truncate(node)
+    assert all(directory.is_dir() for directory in earlier)
+    assert "sh -c" not in node.ran and node.ran[-1] == "systemctl start"

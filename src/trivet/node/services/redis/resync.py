@@ -14,6 +14,7 @@ import time
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
+from trivet.node.common.atomic import sync_tree
 from trivet.node.common.command import ProgramFailed, run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import REDIS_DIRECTORY, NodeConfig
@@ -75,10 +76,14 @@ def truncate_log(name: str, config: NodeConfig, directory: Path = REDIS_DIRECTOR
         _require_disk_space(data_dir, sum(path.stat().st_size for path in log_dir.iterdir()))
         quarantine_dir = _new_quarantine_directory(data_dir)
         shutil.copytree(log_dir, quarantine_dir / LOG_DIRECTORY)
+        sync_tree(quarantine_dir)
+        _remove_old_quarantine_directories(data_dir)
         checker, manifest = next(check_commands(data_dir, engine))
         run_command(["sh", "-c", 'echo y | "$0" --fix "$1"', checker, manifest], CHECK_SECONDS)
     finally:
         run_command(["systemctl", "start", "--no-block", unit], SYSTEMD_SECONDS)
+    # This waits until the instance has loaded the log.
+    run_command(["systemctl", "start", unit], COPY_SECONDS)
     return f"{damage}; copied the files to {quarantine_dir}; dropped the writes after the corruption"
 
 
@@ -102,21 +107,24 @@ def check_commands(data_dir: Path, engine: str) -> Iterator[list[str]]:
 
 
 def quarantine_files(data_dir: Path) -> str:
-    """Move the data files to a new directory and return its path."""
+    """Move the data files to a new directory and return its path. Delete the oldest such directories."""
     target = _new_quarantine_directory(data_dir)
     for name in DATA_FILES:
         with contextlib.suppress(FileNotFoundError):
             (data_dir / name).rename(target / name)
+    _remove_old_quarantine_directories(data_dir)
     return str(target)
 
 
 def _new_quarantine_directory(data_dir: Path) -> Path:
-    """Create it, and delete the oldest ones."""
     target = data_dir / QUARANTINE_DIRECTORY / time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
     target.mkdir(parents=True)
+    return target
+
+
+def _remove_old_quarantine_directories(data_dir: Path) -> None:
     for old in sorted((data_dir / QUARANTINE_DIRECTORY).iterdir())[:-QUARANTINE_SETS_TO_KEEP]:
         shutil.rmtree(old)
-    return target
 
 
 def _require_replica_role(name: str, primary: str, data_dir: Path, config: NodeConfig) -> None:
