@@ -6,7 +6,6 @@ from __future__ import annotations
 import json
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -20,6 +19,10 @@ from trivet.text import abbreviate
 UNCHECKED_TAGS = ("edge", "grid")
 """Their machines keep no record, so these roles always run."""
 TIMEOUT_SECONDS = 60.0
+RECORD_TIMEOUT_SECONDS = 300.0
+"""Longer, because the node first writes its files to disk."""
+UNKNOWN_COMMAND_EXIT_CODE = 2
+"""Of an agent that is older than the records. A converge with tags can leave it in place."""
 PATH_KINDS = ("absent", "directory", "file", "link", "present")
 REASONS = {
     "absent": "{} exists",
@@ -74,6 +77,9 @@ class DriftRecords:
 
         Args:
             tags: The tags that ran; all if empty.
+
+        Raises:
+            RemoteError: A node did not confirm that its files are on disk.
         """
         roles = [role for role in self._fingerprints if not tags or role in tags]
         checks: dict[tuple[str, str], dict[tuple[str, str], Any]] = defaultdict(dict)
@@ -92,14 +98,22 @@ class DriftRecords:
 
     def _ask(self, command: str, inputs: Mapping[str, object]) -> list[Drift]:
         """Send each named machine its input, and compare its response with the fingerprints."""
+        is_record = command == "record"
+        timeout = RECORD_TIMEOUT_SECONDS if is_record else TIMEOUT_SECONDS
 
         def ask(node: Node) -> list[Drift]:
             stdin = json.dumps(inputs[node.name])
-            result = self._nodes.send(node, ["trivet-agent", "drift", command], stdin, TIMEOUT_SECONDS)
-            # Without an answer, as from an earlier agent, every role runs.
-            response: Mapping[str, Any] = {}
-            with suppress(RemoteError):
+            result = self._nodes.send(node, ["trivet-agent", "drift", command], stdin, timeout)
+            try:
                 response = self._nodes.parse_response(result, ["drift", command])
+            except RemoteError as error:
+                if is_record and result.code != UNKNOWN_COMMAND_EXIT_CODE:
+                    raise RemoteError(
+                        f"the playbook succeeded, but its changes may not be on disk: {error.message}",
+                        f"trivet converge {self._nodes.environment.label}",
+                    ) from error
+                # Without an answer, as from an earlier agent, every role runs.
+                response = {}
             return list(self._compare(node.name, response))
 
         machines = [node for node in self._nodes.environment.machines if node.name in inputs]

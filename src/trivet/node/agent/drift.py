@@ -28,7 +28,7 @@ from trivet.node.common.command import run_command
 RECORD = Path("/var/lib/trivet/converged.json")
 MANAGED_DIRECTORIES = ("/etc", "/usr/local", "/var/lib/trivet")
 TIMEOUT_SECONDS = 20.0
-SYNC_SECONDS = 35.0
+SYNC_SECONDS = 240.0
 PARALLEL_SCRIPTS = 4
 UNIT_STATES = {
     "active": ("active", "reloading"),
