@@ -19,6 +19,7 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Gather node facts
       trivet.commerce.node_facts:
@@ -53,6 +54,7 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   vars:
     # The previous play validated all nodes.
     trivet_input_checked: true

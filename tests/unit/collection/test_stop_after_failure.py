@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A playbook that is a step of a change runs no further play after a node was unreachable."""
+"""A playbook runs no further play after a node was unreachable."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ STOP = {"any_errors_fatal": True, "max_fail_percentage": 0}
 def test_every_play_that_another_follows_stops_its_playbook():
     plays = [
         (path.name, play)
-        for path in (collection_root() / "playbooks").glob("*/*.yml")
+        for path in (collection_root() / "playbooks").rglob("*.yml")
         for play in yaml.safe_load(path.read_text())[:-1]
         if "any_errors_fatal" in play
     ]
