@@ -52,6 +52,7 @@ def run(name: str, project: Path, output: Output, *, release: str | None, size: 
     deploy(name, str(project.absolute()), yes=True, json=output.json)
     environment = load_environment(name)
     try:
+        output.task("shop")("adding sample products, and waiting until the search finds them")
         add_sample_products(environment)
         wait_healthy(environment, output)
         rate = find_sustainable_rate(environment, rate, output, TRIAL_P95_MS)
