@@ -14,7 +14,7 @@ from trivet.node.agent.symptoms import symptoms
 from trivet.node.common.command import ProgramFailed, run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.common.symptom import RepairAction, Symptom
-from trivet.node.services.redis import resync as redis_copy
+from trivet.node.services.redis import recovery as redis_copy
 from trivet.node.services.redis.facts import RedisFacts, RedisInstance, SentinelView
 from trivet.node.services.redis.repair import RESYNC, TRUNCATE
 

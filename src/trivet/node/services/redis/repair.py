@@ -14,7 +14,7 @@ from trivet.node.common.symptom import OUTAGE_CHECKS, RepairAction, Symptom, Vie
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.health.facts import NodeFacts
-from trivet.node.services.redis import resync
+from trivet.node.services.redis import recovery
 from trivet.node.services.redis.collect import RedisClient, RedisReplyError, query_instance
 from trivet.node.services.redis.facts import RedisFacts
 from trivet.node.specs.redis import INSTANCES, SENTINEL_PORT
@@ -90,12 +90,12 @@ def _follow(arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, An
 
 def _resync(arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
     name, primary = arguments
-    return resync.resync_replica(name, primary, config)
+    return recovery.resync_replica(name, primary, config)
 
 
 def _truncate(arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
     (name,) = arguments
-    return resync.truncate_log(name, config)
+    return recovery.truncate_log(name, config)
 
 
 def _down_units(config: NodeConfig, up: UpServers) -> tuple[str, ...]:
