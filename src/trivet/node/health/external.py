@@ -45,7 +45,7 @@ class Deadline:
 
     def call(self) -> float:
         """Return the timeout for the next call in seconds. Raise ``QueryTimeout`` if no time is left."""
-        seconds = min(CALL_SECONDS, self.left())
+        seconds = self._next_call_seconds()
         if seconds <= 0.01:
             raise QueryTimeout("no time left for the query")
         return seconds
@@ -56,6 +56,16 @@ class Deadline:
             if self._units is None:
                 self._units = _loaded_units(self)
             return self._units
+
+    def _next_call_seconds(self) -> float:
+        return min(CALL_SECONDS, self.left())
+
+
+class OperationDeadline(Deadline):
+    """The deadline of an operation that may be slow, such as a backup's query. One call may use all remaining time."""
+
+    def _next_call_seconds(self) -> float:
+        return self.left()
 
 
 @dataclass(frozen=True)

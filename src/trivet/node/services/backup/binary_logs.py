@@ -13,7 +13,7 @@ from pathlib import Path
 
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import MARIADB_DIRECTORY
-from trivet.node.health.external import Deadline, NoAnswer
+from trivet.node.health.external import NoAnswer, OperationDeadline
 from trivet.node.services.backup.binlog_check import RECENT_LOGS, continues_from, has_sequence_reset
 from trivet.node.services.backup.catalogue import DAY
 from trivet.node.services.backup.database import cluster_uuid
@@ -32,7 +32,7 @@ SHIP_SECONDS = 600.0
 def current_gtid() -> str:
     """Return the GTID of the last change; empty if nothing has been written or binary logging is off."""
     try:
-        return run_sql("SELECT @@global.gtid_binlog_pos", Deadline(10)).strip()
+        return run_sql("SELECT @@global.gtid_binlog_pos", OperationDeadline(10)).strip()
     except NoAnswer as error:
         raise AgentError(str(error)) from error
 
@@ -51,7 +51,7 @@ def ship(node: str, repository: Repository, state: BackupState) -> dict[str, obj
         # This happens after a full state transfer. Uploading these logs would replace usable ones.
         state.write(GAP, {"backup": last["id"], "node": node})
         return {"why": f"the binary logs of {node} do not continue from backup {last['id']}: a new backup is due"}
-    run_sql("FLUSH LOCAL BINARY LOGS", Deadline(30))
+    run_sql("FLUSH LOCAL BINARY LOGS", OperationDeadline(30))
     closed = list_logs()[:-1]
     tags = {"part": PART, "node": node, "cluster": cluster_uuid(), UNTIL: str(int(started))}
     saved = repository.upload([str(path) for path in closed], tags, SHIP_SECONDS)

@@ -19,7 +19,7 @@ from pathlib import Path
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.health.config import MARIADB_SOCKET, NodeConfig
-from trivet.node.health.external import Deadline, NoAnswer
+from trivet.node.health.external import NoAnswer, OperationDeadline
 from trivet.node.services.backup.catalogue import Database
 from trivet.node.services.backup.progress import Report, repeating
 from trivet.node.services.backup.repository import Repository
@@ -59,22 +59,22 @@ def out_of_flow_control(config: NodeConfig, owner: str) -> Iterator[None]:
         return
     flags().set(FLAG, owner, FLAG_SECONDS)
     try:
-        run_sql("SET GLOBAL wsrep_desync = ON", Deadline(10))
+        run_sql("SET GLOBAL wsrep_desync = ON", OperationDeadline(10))
         yield
     finally:
         rejoin_flow_control()
 
 
 def rejoin_flow_control() -> None:
-    if run_sql("SELECT @@global.wsrep_desync", Deadline(10)).strip() == "1":
-        run_sql("SET GLOBAL wsrep_desync = OFF", Deadline(10))
+    if run_sql("SELECT @@global.wsrep_desync", OperationDeadline(10)).strip() == "1":
+        run_sql("SET GLOBAL wsrep_desync = OFF", OperationDeadline(10))
     flags().clear(FLAG)
 
 
 def unreplicated_tables(config: NodeConfig) -> list[str]:
     """Return the tables that Galera does not replicate. This node may lack some of their rows."""
     try:
-        return run_sql(UNREPLICATED, Deadline(300)).splitlines() if len(config.members) > 1 else []
+        return run_sql(UNREPLICATED, OperationDeadline(300)).splitlines() if len(config.members) > 1 else []
     except NoAnswer as error:
         raise AgentError(str(error)) from error
 
@@ -146,7 +146,7 @@ def copy_database(
                 raise AgentError(f"mariadb-backup: {'; '.join(monitor.last)[-800:]}")
             saved = upload.result()
         counts = rows.count() if monitor.exact else {}
-    version = run_sql("SELECT VERSION()", Deadline(10)).strip()
+    version = run_sql("SELECT VERSION()", OperationDeadline(10)).strip()
     return Database(
         snapshot=saved.snapshot,
         bytes=saved.bytes,
@@ -161,7 +161,7 @@ def copy_database(
 
 def cluster_uuid() -> str:
     """Return the UUID of this node's Galera cluster. A cluster formed from other data has a different one."""
-    return run_sql("SHOW STATUS LIKE 'wsrep_cluster_state_uuid'", Deadline(10)).partition("\t")[2].strip()
+    return run_sql("SHOW STATUS LIKE 'wsrep_cluster_state_uuid'", OperationDeadline(10)).partition("\t")[2].strip()
 
 
 def _backup_command(settings: Settings, work_directory: Path) -> list[str]:

@@ -15,7 +15,7 @@ from typing import Any
 
 from trivet.node.common.clients import ClientConnection
 from trivet.node.health.config import NodeConfig
-from trivet.node.health.external import Deadline
+from trivet.node.health.external import OperationDeadline
 from trivet.node.services.database.ages import connection_ages
 from trivet.node.services.database.facts import Client
 from trivet.node.services.database.server import run_sql
@@ -133,7 +133,7 @@ def list_connections(node: NodeConfig) -> list[ClientConnection]:
     node_names = {member.address: member.name for member in node.members}
     clients = [
         client
-        for client in parse_clients(run_sql(CLIENTS_QUERY, Deadline(QUERY_TIMEOUT_SECONDS)).splitlines())
+        for client in parse_clients(run_sql(CLIENTS_QUERY, OperationDeadline(QUERY_TIMEOUT_SECONDS)).splitlines())
         if is_proxied(client)
     ]
     return [
@@ -152,7 +152,7 @@ def close_connections(connection_ids: Collection[int]) -> None:
     """Kill each of these connections if it is still idle. Raise NoAnswer if the server does not respond."""
     run_sql(
         "".join(_KILL_IF_IDLE.format(number=number) for number in connection_ids),
-        Deadline(QUERY_TIMEOUT_SECONDS),
+        OperationDeadline(QUERY_TIMEOUT_SECONDS),
         ignore_errors=True,
     )
 

@@ -33,7 +33,8 @@ def run_sql(statements: str, deadline: Deadline, *, ignore_errors: bool = False)
         NoAnswer: the query timed out or a statement failed.
     """
     force = ["--force"] if ignore_errors else []
-    output = run([*CLIENT, "--connect-timeout=2", *force, f"--execute={statements}"], deadline)
+    connect_seconds = max(2, int(deadline.call()) - 1)
+    output = run([*CLIENT, f"--connect-timeout={connect_seconds}", *force, f"--execute={statements}"], deadline)
     statement_failed = " at line " in output.complaint
     if output.code != 0 and not (ignore_errors and statement_failed):
         error_type = NotRunning if _NO_SERVER.search(output.complaint) else NoAnswer

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from trivet.node.common.errors import AgentError
 from trivet.node.common.wait import attempts
-from trivet.node.health.external import Deadline, NoAnswer
+from trivet.node.health.external import NoAnswer, OperationDeadline
 from trivet.node.services.database.collect import parse_values
 from trivet.node.services.database.server import run_sql
 
@@ -65,6 +65,6 @@ def _set_provider_option(name: str, value: int) -> None:
 
 def _query(statement: str) -> str:
     try:
-        return run_sql(statement, Deadline(QUERY_SECONDS))
+        return run_sql(statement, OperationDeadline(QUERY_SECONDS))
     except NoAnswer as error:
         raise AgentError(str(error)) from error

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from trivet.node.common.flag_files import UNKNOWN_OWNER
 from trivet.node.common.listed_flags import Config, FlagKind, ListedFlag
-from trivet.node.health.external import Deadline, unit_state
+from trivet.node.health.external import OperationDeadline, unit_state
 from trivet.node.services.proxy.haproxy import (
     HELD_BY_RUN,
     HOLD_LIMITS,
@@ -20,7 +20,7 @@ SYSTEMD_SECONDS = 5.0
 
 def list_holds(_config: Config) -> list[ListedFlag]:
     """List the held backends. Their owner is not recorded, because the agent releases overdue holds anyway."""
-    if unit_state("haproxy.service", Deadline(SYSTEMD_SECONDS)) in ("inactive", "failed", "masked"):
+    if unit_state("haproxy.service", OperationDeadline(SYSTEMD_SECONDS)) in ("inactive", "failed", "masked"):
         return []  # Holds exist only in HAProxy's memory.
     switches = parse_stat(Runtime().ask(stat_command(SWITCHOVER_BACKEND)))
     return [
