@@ -152,8 +152,8 @@ def _detected(row: ScenarioResult) -> str:
 
 def _recovered(row: ScenarioResult) -> str:
     if row.recovered_after is None:
-        return "never" if row.left else "after manual repair"
-    return f"{row.recovered_after:.1f} s{'' if row.alone else ' after the revert'}"
+        return "never" if row.left else "a manual repair"
+    return f"{row.recovered_after:.1f} s{'' if row.alone else ' from the revert'}"
 
 
 def _human(row: ScenarioResult) -> str:
