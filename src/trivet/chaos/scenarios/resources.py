@@ -14,6 +14,12 @@ LIMIT_SECONDS = 240.0
 FREE_MIB = 50
 FILL_MIB = 4 * FREE_MIB
 FILL_FILE = "/var/tmp/trivet-chaos-ballast"
+FILL_UNIT = "trivet-chaos-disk"
+KEEP_FULL = (
+    f"systemd-run --quiet --collect --unit={FILL_UNIT} --property=RuntimeMaxSec={2 * DURATION_SECONDS:g} "
+    f"--property=LimitFSIZE=2G sh -c 'while sleep 0.2; do cat /dev/zero >>{FILL_FILE} 2>/dev/null; done'"
+)
+"""The file system soon releases reserved and overwritten blocks, which would let the services write again."""
 MEMORY_UNIT = "trivet-chaos-memory"
 MEMORY_UNIT_SECONDS = 60
 DISK_FULL_MARKERS = ("Disk quota exceeded", "No space left on device")
@@ -60,10 +66,14 @@ def _fill_disk(injector: FaultInjector, targets: Targets) -> None:
         raise NotBroken(
             f"the disk of {targets.victim} is not full after writing {FILL_MIB} MiB with {FREE_MIB} MiB free: {output}"
         )
+    injector.on(targets.victim, KEEP_FULL)
 
 
 def _free_disk(injector: FaultInjector, targets: Targets) -> None:
-    injector.limit_disk(targets.victim, None)
+    try:
+        injector.on(targets.victim, f"systemctl stop {FILL_UNIT} 2>/dev/null; true")
+    finally:
+        injector.limit_disk(targets.victim, None)
     injector.on(targets.victim, f"rm -f {FILL_FILE}")
 
 
