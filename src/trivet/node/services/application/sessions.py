@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.health.external import Deadline, NoAnswer, OperationDeadline
+from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.application import magento, settings, sql
 from trivet.node.services.application.instance import Instance, platform_variable
 from trivet.node.services.redis.collect import RedisClient, RedisReplyError
@@ -72,7 +72,7 @@ def copy(source: SessionStore, target: SessionStore, *, removes_others: bool) ->
     Args:
         removes_others: Remove sessions that exist only in the target. After a rollback, these have logged out.
     """
-    deadline = OperationDeadline(TIMEOUT_SECONDS)
+    deadline = Deadline(TIMEOUT_SECONDS)
     login = ("AUTH", target.password) if target.password else ()
     destination = (target.host, str(target.port), "", str(target.database), str(MIGRATE_MILLISECONDS))
     try:
