@@ -148,6 +148,7 @@ class Scenario:
         mend: the manual repair to apply after that timeout, so that the next scenario starts on a healthy lab.
         human: the system is designed to fail closed here, so a manual repair is expected.
         obstacle: returns why the scenario cannot run on this lab, or None.
+        verify: raises ``NotBroken`` if the fault has ended before it is reverted.
     """
 
     name: str
@@ -162,3 +163,4 @@ class Scenario:
     goal: Goal = field(default_factory=Goal)
     human: bool = False
     obstacle: Callable[[FaultInjector], str | None] = possible
+    verify: Act | None = None

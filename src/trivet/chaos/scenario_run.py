@@ -117,6 +117,8 @@ class ScenarioRun:
         with self._revert_on_error(targets):
             scenario.inject(self._dependencies.ground, targets)
             clock.sleep(scenario.lasts)
+            if scenario.verify is not None:
+                scenario.verify(self._dependencies.ground, targets)
             undone = self._undo(targets, load, injected)
             samples = self._wait_until_stable(observer, scenario.limit)
             problems = () if samples else latest_problems(observer)

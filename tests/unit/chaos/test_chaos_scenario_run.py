@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import re
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -112,6 +113,15 @@ def test_resource_scenarios_are_measured_only_if_the_resource_ran_out(
     monkeypatch.setattr(world.ground, "on", lambda _node, _script, *, seconds=60.0: said)
     with contextlib.nullcontext() if broken else pytest.raises(NotBroken, match=re.escape(said.strip())):
         scenario.inject(world.ground, Targets(NODES[:1], NODES[1:]))
+
+
+def test_a_disk_that_does_not_stay_full_misses_the_goal(world: FakeLab, monkeypatch: pytest.MonkeyPatch) -> None:
+    scenario = next(found for found in catalogue() if found.name == "disk-full-reader")
+    outputs = iter([RAN_OUT])
+    monkeypatch.setattr(world.ground, "on", lambda _node, _script, *, seconds=60.0: next(outputs, "8+0 records out"))
+    (row,) = run(world, replace(scenario, where=Where.ALL))
+    assert not row.ok and "not full after writing 8 MiB" in cells(row)[-1]
+    assert world.ground.done[-1].endswith(": None"), "the disk limit is removed"
 
 
 def test_yields_the_result_before_halting(world: FakeLab) -> None:

@@ -13,6 +13,7 @@ DURATION_SECONDS = 30.0
 LIMIT_SECONDS = 240.0
 FREE_MIB = 50
 FILL_MIB = 4 * FREE_MIB
+VERIFY_MIB = 8
 FILL_FILE = "/var/tmp/trivet-chaos-ballast"
 FILL_UNIT = "trivet-chaos-disk"
 KEEP_FULL = (
@@ -36,7 +37,16 @@ def scenarios() -> Iterator[Scenario]:
     for name, where in (("disk-full-reader", Where.READER), ("disk-full-writer", Where.WRITER)):
         sentence = f"fill the disk of {where} for {DURATION_SECONDS:g} s"
         yield Scenario(
-            name, GROUP, sentence, where, _fill_disk, _free_disk, DURATION_SECONDS, LIMIT_SECONDS, mend=_restart_failed
+            name,
+            GROUP,
+            sentence,
+            where,
+            _fill_disk,
+            _free_disk,
+            DURATION_SECONDS,
+            LIMIT_SECONDS,
+            mend=_restart_failed,
+            verify=_verify_disk_is_full,
         )
     yield Scenario(
         "memory-exhausted",
@@ -61,12 +71,19 @@ def scenarios() -> Iterator[Scenario]:
 
 def _fill_disk(injector: FaultInjector, targets: Targets) -> None:
     injector.limit_disk(targets.victim, FREE_MIB)
-    output = injector.on(targets.victim, f"LC_ALL=C dd if=/dev/zero of={FILL_FILE} bs=1M count={FILL_MIB} 2>&1; true")
-    if not any(marker in output for marker in DISK_FULL_MARKERS):
-        raise NotBroken(
-            f"the disk of {targets.victim} is not full after writing {FILL_MIB} MiB with {FREE_MIB} MiB free: {output}"
-        )
+    _write_until_full(injector, targets.victim, FILL_MIB)
     injector.on(targets.victim, KEEP_FULL)
+
+
+def _verify_disk_is_full(injector: FaultInjector, targets: Targets) -> None:
+    _write_until_full(injector, targets.victim, VERIFY_MIB)
+
+
+def _write_until_full(injector: FaultInjector, node: str, mib: int) -> None:
+    append = f"dd if=/dev/zero of={FILL_FILE} oflag=append conv=notrunc bs=1M count={mib}"
+    output = injector.on(node, f"LC_ALL=C {append} 2>&1; true")
+    if not any(marker in output for marker in DISK_FULL_MARKERS):
+        raise NotBroken(f"the disk of {node} is not full after writing {mib} MiB: {output}")
 
 
 def _free_disk(injector: FaultInjector, targets: Targets) -> None:
