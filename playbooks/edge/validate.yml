@@ -7,6 +7,7 @@
   hosts: trivet_edge
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - name: Validate the edge variables
       ansible.builtin.include_role:

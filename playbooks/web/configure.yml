@@ -8,6 +8,7 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
+  max_fail_percentage: 0
   pre_tasks:
     - name: Gather node facts
       trivet.commerce.node_facts:

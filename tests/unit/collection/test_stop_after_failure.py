@@ -13,11 +13,17 @@ from trivet.paths import collection_root
 STOP = {"any_errors_fatal": True, "max_fail_percentage": 0}
 
 
+def read_plays(path):
+    for entry in yaml.safe_load(path.read_text()):
+        imported = entry.get("ansible.builtin.import_playbook")
+        yield from read_plays(path.parent / imported) if imported else [entry]
+
+
 def test_every_play_that_another_follows_stops_its_playbook():
     plays = [
         (path.name, play)
         for path in (collection_root() / "playbooks").rglob("*.yml")
-        for play in yaml.safe_load(path.read_text())[:-1]
+        for play in list(read_plays(path))[:-1]
         if "any_errors_fatal" in play
     ]
     assert plays and [(name, play["name"]) for name, play in plays if not STOP.items() <= play.items()] == []
