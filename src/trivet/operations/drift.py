@@ -14,12 +14,13 @@ from trivet.errors import RemoteError
 from trivet.machines.ansible.fingerprints import role_fingerprints
 from trivet.machines.remote import Nodes
 from trivet.model import Node
+from trivet.node.agent.drift import SYNC_SECONDS
 from trivet.text import abbreviate
 
 UNCHECKED_TAGS = ("edge", "grid")
 """Their machines keep no record, so these roles always run."""
 TIMEOUT_SECONDS = 60.0
-RECORD_TIMEOUT_SECONDS = 300.0
+RECORD_TIMEOUT_SECONDS = SYNC_SECONDS + TIMEOUT_SECONDS
 """Longer, because the node first writes its files to disk."""
 UNKNOWN_COMMAND_EXIT_CODE = 2
 """Of an agent that is older than the records. A converge with tags can leave it in place."""

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from trivet.node.common.errors import AgentError
 from trivet.node.common.wait import attempts
-from trivet.node.health.external import NoAnswer, OperationDeadline
+from trivet.node.health.external import CALL_SECONDS, NoAnswer, OperationDeadline
 from trivet.node.services.database.collect import parse_values
 from trivet.node.services.database.server import run_sql
 
@@ -50,7 +50,8 @@ def keep_primary(seconds: float) -> bool:
 
 
 def _component() -> tuple[bool, int]:
-    values = parse_values(_query(_STATUS))
+    # During a longer wait, the watch could miss that this member was alone.
+    values = parse_values(_query(_STATUS, CALL_SECONDS))
     return values["wsrep_cluster_status"] == "Primary", int(values["wsrep_cluster_size"])
 
 
@@ -63,8 +64,8 @@ def _set_provider_option(name: str, value: int) -> None:
         _query(f"SET GLOBAL wsrep_provider_options = '{name}={value}'")
 
 
-def _query(statement: str) -> str:
+def _query(statement: str, seconds: float = QUERY_SECONDS) -> str:
     try:
-        return run_sql(statement, OperationDeadline(QUERY_SECONDS))
+        return run_sql(statement, OperationDeadline(seconds))
     except NoAnswer as error:
         raise AgentError(str(error)) from error

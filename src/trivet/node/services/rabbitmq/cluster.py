@@ -19,7 +19,7 @@ from typing import Any
 
 from trivet.node.common.wait import attempts
 from trivet.node.health.config import NodeConfig
-from trivet.node.health.external import Deadline, NoAnswer, NotRunning, run, unit_state
+from trivet.node.health.external import Deadline, NoAnswer, NotRunning, OperationDeadline, run, unit_state
 from trivet.node.services.rabbitmq import queries
 from trivet.node.services.rabbitmq.broker import Broker, BrokerError, atom
 from trivet.node.specs.rabbitmq import HOME
@@ -29,6 +29,7 @@ DATA_DIRECTORY = HOME.default / "mnesia"
 MARKER_FILE = "trivet-member"
 """Created in a broker's data directory once it has formed or joined the cluster."""
 CALL_SECONDS = 3.0
+SYSTEMD_SECONDS = 30.0
 BOOT_SECONDS = 120.0
 """A broker without data does not wait for its peers."""
 JOIN_SECONDS = 120.0
@@ -247,7 +248,7 @@ class Member:
 
 
 def _systemctl(*words: str) -> None:
-    output = run(["systemctl", *words], Deadline(CALL_SECONDS))
+    output = run(["systemctl", *words], OperationDeadline(SYSTEMD_SECONDS))
     if output.code != 0:
         raise NotRunning(f"systemctl {' '.join(words)}: {output.complaint}")
 

@@ -17,7 +17,7 @@ from trivet.node.common.command import run_command
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.common.wait import wait_until
 from trivet.node.health.config import DRAIN_DIRECTORY, NodeConfig
-from trivet.node.health.external import Deadline, NoAnswer, http_get, unit_state
+from trivet.node.health.external import NoAnswer, OperationDeadline, http_get, unit_state
 from trivet.node.services.proxy.command import query_agent
 from trivet.node.services.proxy.haproxy import ACTIVE_RESPONSE
 from trivet.node.specs.web import NGINX_PORT
@@ -42,7 +42,7 @@ def reload_php(units: Sequence[str], config: NodeConfig, seconds: float = ACTIVE
     Args:
         seconds: How long to wait for active requests. Any that remain then get ``process_control_timeout`` to finish.
     """
-    deadline = Deadline(QUERY_SECONDS)
+    deadline = OperationDeadline(SYSTEMD_SECONDS)
     running = [unit for unit in units if unit_state(unit, deadline) in ("active", "reloading")]
     if not running:
         return {"reloaded": [], "drained": False}
@@ -88,7 +88,7 @@ def _is_healthy(address: str, config: NodeConfig) -> bool:
             address,
             config.terms[NGINX_PORT],
             config.health_page,
-            Deadline(QUERY_SECONDS),
+            OperationDeadline(QUERY_SECONDS),
             headers={"Host": config.domain},
         )
     except NoAnswer:
@@ -99,7 +99,7 @@ def _is_healthy(address: str, config: NodeConfig) -> bool:
 def count_active_requests(config: NodeConfig) -> int:
     """Count nginx's active requests, except this query. Return 0 if nginx does not respond."""
     try:
-        page = http_get("127.0.0.1", config.terms[NGINX_PORT], "/nginx-status", Deadline(QUERY_SECONDS))
+        page = http_get("127.0.0.1", config.terms[NGINX_PORT], "/nginx-status", OperationDeadline(QUERY_SECONDS))
     except NoAnswer:
         return 0
     match = re.search(rb"Writing: (\d+)", page.body)
@@ -116,4 +116,4 @@ def _child_pids(units: Sequence[str]) -> set[str]:
 
 
 def _unit_property(name: str, units: Sequence[str]) -> str:
-    return run_command(["systemctl", "show", f"--property={name}", "--value", "--", *units], QUERY_SECONDS).stdout
+    return run_command(["systemctl", "show", f"--property={name}", "--value", "--", *units], SYSTEMD_SECONDS).stdout
