@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Write ``tests/stored/COMMIT`` with the code of that commit: ``.venv/bin/python tests/stored/write.py COMMIT``.
+"""Write the fixtures of stored files: ``.venv/bin/python tests/stored/write.py COMMIT`` or ``… VERSION``.
 
-Each writer imports the modules of its own commit, so do not update its imports when modules are renamed.
+A writer belongs to the commit whose directory first had its kinds. With that commit, this runs its writers with its
+code. With a version such as 0.3.0, it runs all writers with the code of HEAD. Earlier writers are in the Git history.
 Writers supply inputs and replace servers with mocks. The product serializes the data.
 """
 
 from __future__ import annotations
 
-import io
+import base64
 import json
 import os
 import re
@@ -16,7 +17,6 @@ import shutil
 import socket
 import subprocess
 import sys
-import tarfile
 import tempfile
 import zlib
 from collections import defaultdict
@@ -87,11 +87,12 @@ def node_config(out: Path) -> Any:
 def create_inventory(path: Path, **variables: Any) -> Any:
     """Create the inventory of ``trivet init`` for three nodes, with secrets."""
     from trivet.machines.ansible.secrets import ensure_secrets
-    from trivet.operations.new_inventory import Answers, Kind, new_inventory
+    from trivet.operations.new_inventory import EnvironmentKind, InventoryRequest, new_inventory
 
     nodes, gateways = ([f"192.0.2.{first + number}" for number in range(3)] for first in (11, 21))
     environment = new_inventory(
-        path, Answers(Kind.PRODUCTION, "shop", nodes, gateways, ["shop.example"], variables=variables)
+        path,
+        InventoryRequest(EnvironmentKind.PRODUCTION, "shop", nodes, gateways, ["shop.example"], variables=variables),
     )
     ensure_secrets(environment)
     return environment
@@ -123,9 +124,9 @@ def render(inventory: Path, out: Path, files: dict[str, tuple[str, str, str]]) -
 
 @writer("260d6c55")
 def inventory_and_settings(out: Path) -> None:
-    from trivet.changes.scaling.record import Progress, Record, WebHost
+    from trivet.changes.scaling.record import Progress, WebHost, WebNodeRecord
     from trivet.machines.ansible.variables import set_variable
-    from trivet.operations.mail import keep_password
+    from trivet.operations.mail import store_password
 
     features = {f"{name}_enabled": True for name in ("acme", "backup", "cache", "dns", "edge", "metrics")}
     project = {"branches": {"production": "shop"}, "keys": [{"name": "anna", "key": PUBLIC_KEY}], "integration": True}
@@ -152,10 +153,10 @@ def inventory_and_settings(out: Path) -> None:
         for name, ip in others.items()
     )
     put(out / "shop/more-hosts.yml", "---\n" + "".join(hosts))
-    keep_password(environment, SECRET)
+    store_password(environment, SECRET)
     set_variable(environment, "env:PHONE", "0612345670", sensitive=False)
     set_variable(environment, "env:KEY", SECRET, sensitive=True)
-    Record(environment).add([WebHost("shop-web-1", "192.0.2.31", 11, Progress.SERVING)])
+    WebNodeRecord(environment).add([WebHost("shop-web-1", "192.0.2.31", 11, Progress.SERVING)])
     grid_inventory = "lookup('trivet.commerce.grid_inventory', __grid_key, __grid_known_hosts ~ '-shop').text | trim"
     derived = """{'acme': ('not-a-secret' | trivet.commerce.acme_account).thumbprint,
         'edge': 'not-a-secret' | trivet.commerce.edge_link | hash('sha256'),
@@ -181,25 +182,26 @@ def inventory_and_settings(out: Path) -> None:
 def hetzner(out: Path) -> None:
     from ipaddress import IPv4Network
 
-    from trivet.machines.providers.hetzner.folder import Folder
+    from trivet.machines.providers.hetzner.folder import InventoryFiles
     from trivet.machines.providers.hetzner.settings import ENDPOINT, Settings
-    from trivet.operations import provisioning as renting
-    from trivet.operations.new_inventory import Answers, Kind, new_inventory
+    from trivet.operations import provisioning
+    from trivet.operations.new_inventory import EnvironmentKind, InventoryRequest, new_inventory
 
     settings = Settings("rented", "t0123", "fsn1", {"6": "ccx13"}, IPv4Network("10.0.0.0/24"), 50, "lb11", ENDPOINT)
     balancer = {"balancers": ["10.0.0.5"], "balancer_networks": ["10.0.0.5/32"]}
-    rented = renting._rented(settings, own_key=True)
-    answers = Answers(Kind.INTEGRATION, "rented", ["10.0.0.11"], (), ["shop.example"], **balancer, rented=rented)
-    renting.keep_access(new_inventory(out / "rented", answers), "-".join([SECRET] * 3))
-    Folder(out / "rented").note_node("rented-1", "203.0.113.11", "10.0.0.11", "enp7s0")
-    Folder(out / "rented").note_host("203.0.113.11", f"203.0.113.11 {PUBLIC_KEY}")
+    rented = provisioning._provider_settings(settings, own_key=True)
+    answers = InventoryRequest(
+        EnvironmentKind.INTEGRATION, "rented", ["10.0.0.11"], (), ["shop.example"], **balancer, rented=rented
+    )
+    provisioning.store_credentials(new_inventory(out / "rented", answers), "-".join([SECRET] * 3))
+    InventoryFiles(out / "rented").save_node("rented-1", "203.0.113.11", "10.0.0.11", "enp7s0")
+    InventoryFiles(out / "rented").set_host_keys("203.0.113.11", f"203.0.113.11 {PUBLIC_KEY}")
 
 
 @writer("260d6c55")
 def lab(out: Path) -> None:
-    from trivet.chaos.row import Customers, Row
-
     from trivet.chaos import record, table
+    from trivet.chaos.result import ClientImpact, ScenarioResult
     from trivet.containers.state import GridNode
     from trivet.machines.ansible import load_environment
     from trivet.machines.lab.lab import Lab, _shared_variables
@@ -213,32 +215,33 @@ def lab(out: Path) -> None:
     state.builder, state.edges = GridNode("old-grid", 231, "10.86.2.251"), [GridNode("old-edge-1", 0, "10.86.2.6")]
     state.save()
     Lab._write_inventory(Stub(_push_key=lambda state: PUBLIC_KEY), state, integration=True)
-    record.Record(state.directory).note("kill-nginx", record.Aim(("old-1",), ("old-2",)))
-    customers = Customers(900, 0, 1, 0, {"timeout": 1}, 0.15, 0.36, 0.26, 1.12, None, 145, 0, 0)
-    row = Row("kill-nginx", "services", "kill nginx", "0 failed", "2026-12-28", ("old-1",), customers=customers)
+    record.FaultRecord(state.directory).save("kill-nginx", record.Targets(("old-1",), ("old-2",)))
+    customers = ClientImpact(900, 0, 1, 0, {"timeout": 1}, 0.15, 0.36, 0.26, 1.12, None, 145, 0, 0)
+    row = ScenarioResult(
+        "kill-nginx", "services", "kill nginx", "0 failed", "2026-12-28", ("old-1",), customers=customers
+    )
     table.write(state.directory / "scenarios.json", [row], "old")
 
 
 @writer("260d6c55")
 def grid(out: Path) -> None:
-    from trivet.branches.members import Members
-    from trivet.desk.audit import Audit
-    from trivet.desk.credentials import Credential, Credentials
-
+    from trivet.branches.grid_hosts import GridHosts
     from trivet.branches.state import Registry
-    from trivet.model.grid import ALONE
+    from trivet.console_backend.audit import Audit
+    from trivet.console_backend.credentials import Credential, Credentials
+    from trivet.model.grid import SINGLE_MACHINE
     from trivet.push.activity import Activity, Record
 
     registry = Registry(out / "grid/environments")
     branch = registry.new("shop", "main", "integration.internal", None)
     registry.save(replace(branch, state="active", services={"mysql": "mysql"}, variables={"env:COLOR": "green"}))
-    Members(ALONE, out / "grid").mark("shop-grid-2", evacuated=True)
+    GridHosts(SINGLE_MACHINE, out / "grid").set_evacuated("shop-grid-2", evacuated=True)
     details = {"token": {"name": "ci", "project": "shop"}, "passkey": {"public_key": "AAAA", "count": 7}}
     for kind in ("link", "session", "token", "passkey"):
         draft = Credential(kind, "anna", ["SHA256:key"], groups=["staff"], **details.get(kind, {}))
         Credentials(out / "grid/credentials").issue(draft, 120, f"{SECRET}-{kind}")
     name = "20261228-000000-c1ec"
-    Audit(out / "grid/audit").note(Stub(person="anna", token="ci"), "backup", "shop", name)
+    Audit(out / "grid/audit").record(Stub(person="anna", token="ci"), "backup", "shop", name)
     record = Record(name, "backup", "shop", "production", "shop", "", "", "anna", "running", NOW)
     record = replace(record, what="backup create", token="ci", request="request-1", process=4711)
     activity = Activity(folder(out / "grid/activities"), record, print)
@@ -250,6 +253,7 @@ def grid(out: Path) -> None:
 def certificates(out: Path) -> None:
     from trivet.branches import certificate
     from trivet.node.services.acme import command, lego, renew
+    from trivet.node.services.application.releases import Store
 
     request = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout - -subj /CN=shop.example"
     pem = subprocess.check_output([*request.split(), "-days", "90"], text=True)
@@ -259,14 +263,14 @@ def certificates(out: Path) -> None:
     mock(
         command,
         STATE_FILE=Stub(default=out / "node/state/acme.json"),
-        show=bool,
-        NodeConfig=Stub(from_mapping=lambda data: config),
+        install_certificate=bool,
+        Store=Stub(of=lambda data: Store(config)),
     )
-    command.run_renew(Stub(retry=False), {})
+    command.run_renew(Stub(retry=False, force=False), {})
     router = folder(out / "grid/router")
-    mock(certificate, FOLDER=router, RECORD=router / "acme.json", ACCOUNT=router / "account.key")
-    mock(certificate, SETTINGS_FILE=lego.SETTINGS_FILE, show=lambda pem, path: True)
-    certificate.look_after(retry=False)
+    mock(certificate, FOLDER=router, RECORD_FILE=router / "acme.json", ACCOUNT_KEY_FILE=router / "account.key")
+    mock(certificate, SETTINGS_FILE=lego.SETTINGS_FILE, install_certificate=lambda pem, path: True)
+    certificate.renew_certificate(retry=False)
 
 
 PROJECT = {
@@ -295,25 +299,20 @@ def build_release(source: Path, project: Any, store: Any) -> Any:
     """Build a release of a project. A mock of the build container returns the project's files."""
     from trivet.release.build import BuildSettings, build, tree_of_directory
 
-    stream = io.BytesIO()
-    with tarfile.open(fileobj=stream, mode="w") as archive:
-        archive.add(source, "app")
-    stream.seek(0)
-    builder = MagicMock()
-    builder.return_value.__enter__.return_value.ask.return_value = "php8.4-cli 8.4.0 amd64\n"
-    builder.return_value.__enter__.return_value.handed_over.return_value = stream
-    skipped = ("check_credentials", "install_dependencies", "install_packages", "_run_hook", "check_result")
-    mock(sys.modules[build.__module__], builder=builder, **{name: MagicMock() for name in skipped})
+    def run_builder(_job: Any, _needs: Any, _cache: Path, workspace: Any, _query: Any) -> str:
+        shutil.copytree(source, workspace.app, dirs_exist_ok=True)
+        return "php8.4-cli 8.4.0 amd64\n"
+
+    mock(sys.modules[build.__module__], _run_builder=run_builder)
     tree, settings = tree_of_directory(source), BuildSettings(cache=Path("cache").absolute())
     return tree, build(tree, project.applications[0], store=store, settings=settings, output=print)
 
 
 @writer("260d6c55")
 def release_and_instance(out: Path) -> None:
-    from trivet.branches.code import Code
-
+    from trivet.branches.release_cache import ReleaseCache
     from trivet.changes.deploy.compose import compose
-    from trivet.changes.deploy.source import keep_project
+    from trivet.changes.deploy.source import save_project_files
     from trivet.machines.ansible import load_environment
     from trivet.node.services.application import generated, instance, releases, sql, static
     from trivet.node.services.application.upgrade import forecast, pending, stamp
@@ -325,60 +324,59 @@ def release_and_instance(out: Path) -> None:
         put(source / name, text)
     project, store = check(source, environment="production", domains=["shop.example"]), Store(out / "grid/releases")
     tree, release = build_release(source, project, store)
-    keep_project(tree, project, release)
+    save_project_files(tree, project, release)
     store.supersede(folder(store.directory / "shop-000000000000").name, release.name)
     composed = compose(load_environment(str(out / "shop")), project, project.applications[0], release, source, {})
     served, volume = composed.instance, releases.Store(node_config(out))
     volume.record(served)
-    Code(Path(), None, MagicMock()).unpacked(release, served, "")
+    ReleaseCache(Path(), None, MagicMock()).unpack(release, served, "")
 
     files = folder(out / "node/instance")
     database = sql.Database("main", "magento", f"[client]\npassword={SECRET}\n", "m2_")
-    forecast._keep(Stub(directory=files), database, [pending.Statement("note", "ALTER TABLE note ADD color INT")])
-    mock(generated, folder_of=lambda found: files)
-    mock(sql, settings_of=lambda found: {}, database_in=lambda settings, user: database)
+    forecast._write_plan(Stub(directory=files), database, [pending.Statement("note", "ALTER TABLE note ADD color INT")])
+    mock(generated, directory_of=lambda found: files)
+    mock(sql, read_env_php=lambda found: {}, database_from_env_php=lambda settings, user: database)
     mock(sql.Database, ask=(ask := MagicMock(return_value="")))
     mock(instance, RELEASES=Stub(default=source.parents[1]))
-    static.settle(replace(served, release="source"), 1, {})
-    with stamp.renewed(replace(served, release="source")):
+    static.refresh_after_hook(replace(served, release="source"), 1, {})
+    with stamp.renew(replace(served, release="source")):
         pass
     put(out / "database/trivet_setup.sql", ask.call_args.args[0] + "\n")
 
     put(Path("generated/static/deployed_version.txt"), "1798416000")
-    mock(generated, folder_of=lambda found: Path("generated"), mounts_of=lambda found: [Stub(target="")])
+    mock(generated, directory_of=lambda found: Path("generated"), mounts_of=lambda found: [Stub(target="")])
     generated.pack(served, volume)
     shutil.copy(Path("generated", generated.COMPLETE), files)
 
 
 @writer("260d6c55")
 def hook_merge(out: Path) -> None:
-    from trivet.node.services.application import view
+    from trivet.node.services.application import mount_overlay
     from trivet.node.services.application.merge import Merge, Overlay
 
-    mock(view, VIEWS=out / "node/views")
-    view.open_view(Stub(name="shop", mounts=()))
+    mock(mount_overlay, OVERLAYS=out / "node/views")
+    mount_overlay.create_overlays(Stub(name="shop", mounts=()))
     for name in ("mount/changed.txt", "mount/private/kept.txt"):
         put(Path(name), "before\n")
     for name in ("changed.txt", "new.txt", "private/kept.txt"):
         put(Path("overlay/written", name), "after\n")
     Path("overlay/written/private").chmod(0o700)
     written = Path("overlay/written")
-    Merge(Path("mount"), out / "volume/.trivet/replaced/shop/0").take(Overlay(written, written, 0))
+    Merge(Path("mount"), out / "volume/.trivet/replaced/shop/0").apply(Overlay(written, written, 0))
 
 
 @writer("260d6c55")
 def journals(out: Path) -> None:
-    from tests.unit.rotation.simulation import Handle, World, change_of
-    from trivet.changes.rotation import engine, rotations
-    from trivet.changes.rotation.change import Kind, Step
-
     from tests.unit.deploy import test_deploy_run as deploy
     from tests.unit.environments import environment
+    from tests.unit.rollout.simulation import Handle, World, change_of
+    from trivet.changes.rollout import engine, rotations
+    from trivet.changes.rollout.change import Kind, Step
     from trivet.changes.run.journal import Journal
     from trivet.errors import ChangeHalted, RemoteError
     from trivet.node.agent import journal
 
-    mock(engine, SETTLE_SECONDS=-1.0, LOOK_SECONDS=0.0)
+    mock(engine, SETTLE_SECONDS=-1.0, POLL_SECONDS=0.0)
     mock(rotations, run_owner=lambda: OWNER)
     world = World(fails={("node-3", Step.START): RemoteError("the node does not start")})
     with suppress(ChangeHalted):
@@ -400,12 +398,13 @@ def agent(out: Path) -> None:
     from trivet.node.agent.events import EventJournal
     from trivet.node.agent.lease import VoteFile
     from trivet.node.common.flag_files import FlagFiles
-    from trivet.node.services.application import crons, releases
-    from trivet.node.services.files.collect import leave_mark
+    from trivet.node.services.application.cron import scheduler
+    from trivet.node.services.application.cron.state import CHANGE_PAUSE, CronState
+    from trivet.node.services.files.collect import write_mark as write_volume_mark
     from trivet.node.services.rabbitmq import cluster
     from trivet.paths import collection_root
 
-    leave_mark(out / "volume/write-mark", NOW)
+    write_volume_mark(out / "volume/write-mark", NOW)
     cluster.Member._mark(Stub(directory=folder(out / "node/rabbitmq/rabbit@shop-1")))
     VoteFile(out / "node/lease.json").acquire(OWNER, "backup", 60, "no-change")
     VoteFile(out / "node/lease.json").acquire("shop-2", "repair", 60, "repair")
@@ -414,12 +413,11 @@ def agent(out: Path) -> None:
     write_mark = runpy.run_path(str(collection_root() / "plugins/plugin_utils/tree.py"))["write_mark"]
     write_mark(str(out / "node/pending-restart"), "database", ["/etc/mysql/trivet.cnf"])
 
-    scheduler = crons.CronNode(node_config(out))
-    mock(crons, _current=lambda: None, _holder=MagicMock(side_effect=["shop-1", ""]), forget_failed=MagicMock())
-    with scheduler._locked(), patch("time.time", side_effect=[NOW] * 4 + [NOW + 60]):
-        scheduler._while_held()
-    scheduler._claimed(Stub(name="tick"), int(NOW) // 60)
-    crons.pauses(releases.Store(node_config(out))).set(crons.FLAG, OWNER, 60)
+    state, minute = CronState(folder(out / "volume/.trivet")), int(NOW) // 60
+    with scheduler.Scheduler("shop-1", state)._locked():
+        state.set_done(minute)
+    state.claim("tick", minute, "shop-1")
+    state.pauses.set(CHANGE_PAUSE, OWNER, 60)
 
 
 @writer("260d6c55")
@@ -431,43 +429,43 @@ def runtime_state(out: Path) -> None:
     from trivet.node.services.database import command as database
     from trivet.node.services.gateway import command as gateway
     from trivet.node.services.metrics import alert_rules, recorder
-    from trivet.node.services.solr import keeper
+    from trivet.node.services.solr import supervisor
 
     run = folder(out / "node/run")
     symptom = Symptom(service="database", subject="mariadb", problem="hangs", reason="no response", looks=2)
-    heal.save_memory(
+    heal.save_incidents(
         run / "heal-memory.json", {"database/mariadb/hangs": Incident(symptom=symptom, since=100.0, attempts=2)}
     )
     mock(ages, CLIENTS_FILE=run / "database-clients.json")
     with patch("time.monotonic", return_value=100.0):
-        ages.ages([Stub(number=7, host="192.0.2.11:40000", seconds=30)])
+        ages.connection_ages([Stub(number=7, host="192.0.2.11:40000", seconds=30)])
     recovered = Stub(stdout="", stderr="WSREP: Recovered position: 0c7d7e2a-fffb-11f1-94f0-02d79653cb84:26")
     mock(database, POSITION_FILE=run / "galera-position.json", run_command=lambda *_: recovered)
     mock(database, fingerprint=lambda directory: [[1, 2]])
-    database.recover()
+    database.recover_position()
     mock(gateway, DIRECTORY=run, held_addresses=lambda config: [], write_release=MagicMock())
     config = json.loads((out / "node/node.json").read_text())
     gateway.run_release(Stub(address="192.0.2.21", owner=OWNER, expires=60, timeout=1), config)
     mock(recorder, STATE_FILE=Stub(default=run / "metrics.json"))
-    matches = alert_rules.advanced((), {alert_rules.ALERT_RULES[0].name: "too high"}, NOW)
+    matches = alert_rules.update_matches((), {alert_rules.ALERT_RULES[0].name: "too high"}, NOW)
     recorder.Recorder._write(Stub(_exporter=Stub(error=None), _matches=matches), "the store is full")
-    mock(keeper.solr, STATE_FILE=Stub(default=run / "solr.json"))
-    keeper.Keeper._say(Stub(_facts=None), keeper.SolrFacts(role="active", failed_cores=("main",)))
+    mock(supervisor.solr, STATE_FILE=Stub(default=run / "solr.json"))
+    supervisor.Supervisor._write_state(Stub(_facts=None), supervisor.SolrFacts(role="active", failed_cores=("main",)))
 
 
 @writer("260d6c55")
 def backups(out: Path) -> None:
-    from trivet.node.services.backup.notes import Notes
-
-    from trivet.node.services.backup import binary_logs, exchange, make, store, stored
-    from trivet.node.services.backup.catalogue import Database, Files, Proof
+    from trivet.node.services.backup import binary_logs, exchange, make, stored
+    from trivet.node.services.backup import repository as store
+    from trivet.node.services.backup.catalogue import Database, Files, Verification
     from trivet.node.services.backup.database import STREAM
     from trivet.node.services.backup.settings import Settings
+    from trivet.node.services.backup.shared_state import BackupState
 
     config, settings = node_config(out), Settings("shop", str(Path("restic").absolute()), SECRET)
     mock(store, CACHE=Path("restic-cache").absolute())
-    mock(stored, KNOWN=out / "node/backup/known")
-    repository, notes = store.Store(settings), Notes(config)
+    mock(stored, CACHE_DIRECTORY=out / "node/backup/known")
+    repository, notes = store.Repository(settings), BackupState(config)
     repository.ensure()
 
     def copy_database(_config: Any, _settings: Any, _store: Any, tags: dict[str, str], *_: Any) -> Any:
@@ -477,29 +475,31 @@ def backups(out: Path) -> None:
     def copy_files(_config: Any, _settings: Any, _store: Any, tags: dict[str, str]) -> Any:
         return Files(repository.save("files", "data", tags).snapshot, 1, 4, 4, "/srv/shared", {"/a": "0" * 64}), ()
 
-    mock(make, copy_database=copy_database, copy_files=copy_files, unreplicated=lambda config: ["main.log"])
-    mock(make, instance=Stub(current=lambda: "shop-0123456789ab-01234567"))
-    backup = make.make(config, settings, "launch", OWNER, print)
-    make.note_proof(config, repository, backup.id, Proof(NOW, True, 12.5, "grid", (), "/health_check.php"))
-    stored.read_all(repository)
-    make.note_proof(
+    mock(make, copy_database=copy_database, copy_files=copy_files, unreplicated_tables=lambda config: ["main.log"])
+    mock(make, instance=Stub(current=lambda: "shop-0123456789ab-01234567"), _runtime=lambda *_: ("8.4", ("gd",)))
+    backup = make.create_backup(config, settings, "launch", OWNER, print)
+    make.record_verification(
+        config, repository, backup.id, Verification(NOW, True, 12.5, "grid", (), "/health_check.php")
+    )
+    stored.read_contents(repository)
+    make.record_verification(
         config,
-        Stub(save=MagicMock(), everything=repository.everything),
+        Stub(save=MagicMock(), all_snapshots=repository.all_snapshots),
         backup.id,
-        Proof(NOW, False, 1, problems=("a table differs",)),
+        Verification(NOW, False, 1, problems=("a table differs",)),
     )
     logs = [put(Path(f"binlog.00000{number}").absolute(), "log") for number in (1, 2)]
-    mock(binary_logs, ask=lambda *_: "1-1-30", logs=lambda: logs, cluster_uuid=lambda: "cluster-1")
-    mock(binary_logs, _go_on=MagicMock(side_effect=[False, True]))
+    mock(binary_logs, run_sql=lambda *_: "1-1-30", list_logs=lambda: logs, cluster_uuid=lambda: "cluster-1")
+    mock(binary_logs, _logs_continue_from=MagicMock(side_effect=[False, True]))
     for _ in ("with a gap", "without a gap"):
         binary_logs.ship("shop-1", repository, notes)
     notes.failed("the store is full")
-    with notes.alone("backup"), patch.object(notes, "remove"), notes.running(OWNER, print):
+    with notes.try_lock("backup"), patch.object(notes, "remove"), notes.running(OWNER, print):
         put(out / "restic-snapshots.json", repository.run(["snapshots", "--json"]))
 
-    mock(exchange, run_command=lambda *_: Stub(stdout="CREATE PROCEDURE tidy() DO 1;"))
+    mock(exchange, run_command=lambda *_: Stub(stdout=base64.b64encode(b"CREATE PROCEDURE tidy() DO 1;")))
     ask = MagicMock(side_effect=["procedure\ttidy\n", ""])
-    exchange._define(ask, "", "main", out / "node/backup/definitions.sql")
+    exchange._save_definitions(ask, "", "main", out / "node/backup/definitions.sql")
 
 
 @writer("260d6c55")
@@ -511,7 +511,7 @@ def metrics(out: Path) -> None:
 
     stacks = zlib.compress(b"main;render 3\n", wbits=-zlib.MAX_WBITS)
     request = Transaction("0123abcd", "catalog", "/shoes", "", 200, 2.0, 0.5, 4096, period_seconds=0.01, stacks=stacks)
-    with details.opened(out / "node/details.sqlite") as database:
+    with details.open_details(out / "node/details.sqlite") as database:
         database.add_request(request, NOW, notable=True)
         database.add_statements([Statement("SELECT ?", NOW, 1.5, 900, True)])
         database.add_error(Error("TypeError", "Cart.php:7", "no price", "#0 main"), NOW, request=request.id)
@@ -521,9 +521,11 @@ def metrics(out: Path) -> None:
         defaultdict(lambda: "1", pxname="web", svname="shop-1", status="UP"),
     ]
     redis = MagicMock()
-    redis.return_value.__enter__.return_value.text.return_value = "".join(f"{name}:1\n" for name in readings.REDIS)
+    redis.return_value.__enter__.return_value.text.return_value = "".join(
+        f"{name}:1\n" for name in readings.REDIS_METRICS
+    )
     mock(readings, _stat=lambda which: proxies, RedisClient=redis, LEASE_FILE=out / "node/lease.json")
-    mock(readings, ask=lambda *_: "".join(f"{name}\t1\n" for name in readings.DATABASE))
+    mock(readings, run_sql=lambda *_: "".join(f"{name}\t1\n" for name in readings.DATABASE_METRICS))
     mock(readings, disks=lambda folders: {"/": Stub(free_mib=1, free_percent=1)})
     routes, send = Routes(), MagicMock(return_value={})
     routes.add(request)
@@ -537,14 +539,14 @@ def metrics(out: Path) -> None:
 
 @writer("260d6c55")
 def solr(out: Path) -> None:
-    from trivet.node.services.solr import cores, turns
+    from trivet.node.services.solr import cores, leader_lock
 
-    mock(cores, status=lambda url: ([], {}), ask=MagicMock())
+    mock(cores, status=lambda url: ([], {}), request=MagicMock())
     core = {"files": {"schema.xml": "PHNjaGVtYS8+"}, "properties": {"schema": "schema.xml"}}
     cores.configure(out / "volume/solr", "", Path(), {"main": core})
     shutil.rmtree(out / "volume/solr/main/conf")
-    mock(turns, BEAT_SECONDS=3600)
-    turns.Queue(folder(out / "volume/solr-turns"), "shop-1").take()
+    mock(leader_lock, HEARTBEAT_SECONDS=3600)
+    leader_lock.LockCandidate(folder(out / "volume/solr-turns"), "shop-1").take()
 
 
 @writer("a2ba64ba")
@@ -577,8 +579,6 @@ def previous_database(out: Path) -> None:
 
 @writer("a2ba64ba")
 def magento_recipe(out: Path) -> None:
-    import base64
-
     from trivet.node.magento import deploy, inputs
 
     database = {"host": "127.0.0.1", "port": 3306, "path": "main", "username": "main", "password": SECRET}
@@ -599,7 +599,7 @@ def magento_recipe(out: Path) -> None:
 
 @writer("a2ba64ba")
 def recipe_project(out: Path) -> None:
-    from trivet.changes.deploy.source import keep_project
+    from trivet.changes.deploy.source import save_project_files
     from trivet.release.project import check
 
     source, product = Path("source"), "magento/product-community-edition"
@@ -607,7 +607,7 @@ def recipe_project(out: Path) -> None:
     put(source / "composer.lock", json.dumps({"packages": [{"name": product, "version": "2.4.8"}]}))
     put(source / "app/etc/config.php", PROJECT["app/etc/config.php"])
     project = check(source, environment="production", domains=["shop.example"])
-    keep_project(Stub(directory=source), project, Stub(directory=out / "release"))
+    save_project_files(Stub(directory=source), project, Stub(directory=out / "release"))
 
 
 @writer("e1e01454")
@@ -688,7 +688,7 @@ def grown_inventory(out: Path) -> None:
     add_nodes(environment, draft_plan(environment, growth))
 
 
-def write(commit: str) -> None:
+def write(commit: str, target: Path) -> None:
     """Run the writers of a commit in the current folder, and copy their output without secrets or local paths."""
     import trivet
 
@@ -698,8 +698,8 @@ def write(commit: str) -> None:
     with patch("time.time", lambda: NOW), patch("secrets.token_urlsafe", lambda size: f"{SECRET}-at-all"):
         for function in WRITERS[commit]:
             function(folder(work / "out"))
-    shutil.copytree(work / "out", STORED / commit, ignore=shutil.ignore_patterns(*UNWANTED))
-    for path in filter(Path.is_file, (STORED / commit).rglob("*")):
+    shutil.copytree(work / "out", target, ignore=shutil.ignore_patterns(*UNWANTED))
+    for path in filter(Path.is_file, target.rglob("*")):
         content = PRIVATE_KEY.sub(rb"\1" + SECRET.encode() + rb"\2", path.read_bytes())
         for local in (work / "out", work, work.parent):
             content = content.replace(bytes(local), b"")
@@ -707,21 +707,32 @@ def write(commit: str) -> None:
         path.write_bytes(content)
 
 
-def main(commit: str) -> None:
-    """Unpack a commit into a temporary folder, and run this script again with its code."""
-    if commit not in WRITERS or (STORED / commit).exists():
-        sys.exit(f"{commit} has no writers in this script, or its folder exists")
+def write_with(revision: str, commit: str, target: Path) -> None:
+    """Unpack a revision into a temporary folder, and run the writers of a commit with its code."""
     with tempfile.TemporaryDirectory() as name:
-        archive = subprocess.check_output(["git", "archive", commit], cwd=STORED.parents[1])
+        archive = subprocess.check_output(["git", "archive", revision], cwd=STORED.parents[1])
         subprocess.run(["tar", "-x", "-C", name], input=archive, check=True)
         work = folder(Path(name, "work"))
         homes = {f"XDG_{kind}_HOME": f"{work}/{kind}" for kind in ("CACHE", "STATE")}
         homes["XDG_CONFIG_HOME"] = f"{work}/out/config"
         environment = {"PATH": os.environ["PATH"], "LANG": "C.UTF-8", "PYTHONPATH": f"{name}/src:{name}", **homes}
-        subprocess.run(
-            [sys.executable, STORED / "write.py", commit, "--unpacked"], cwd=work, env=environment, check=True
-        )
+        subprocess.run([sys.executable, STORED / "write.py", commit, target], cwd=work, env=environment, check=True)
+
+
+def main(name: str) -> None:
+    if (STORED / name).exists():
+        sys.exit(f"{STORED / name} exists")
+    if name in WRITERS:
+        write_with(name, name, STORED / name)
+    elif re.fullmatch(r"\d+\.\d+\.\d+", name):
+        for commit in WRITERS:
+            write_with("HEAD", commit, STORED / name / commit)
+    else:
+        sys.exit(f"{name} is neither a version nor a commit with writers in this script")
 
 
 if __name__ == "__main__":
-    (write if "--unpacked" in sys.argv else main)(sys.argv[1])
+    if len(sys.argv) == 3:
+        write(sys.argv[1], Path(sys.argv[2]))
+    else:
+        main(sys.argv[1])

@@ -22,7 +22,16 @@ FILE = Path("tests/results.tsv")
 PASSED, FAILED = "passed", "failed"
 MAX_NEXT_SECONDS = 1800
 """CI runs ``next`` after the usual parts, within a time limit. Longer pieces are left to ``stale``."""
-NEVER_COVERED = (str(FILE), "*.md", "docs/*", "changelogs/*", "tests/unit/*", "tools/pages/*", "tools/surface/*")
+NEVER_COVERED = (
+    str(FILE),
+    "*.md",
+    "docs/*",
+    "changelogs/*",
+    "tests/stored/*",
+    "tests/unit/*",
+    "tools/pages/*",
+    "tools/surface/*",
+)
 COVERED_BY_ALL = ("docs/examples/*", "molecule/shared/*", "tests/applications/*")
 TEST_FILES = "*/test_*.py"
 

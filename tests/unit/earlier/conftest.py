@@ -9,14 +9,20 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.earlier.fixtures import NOW, STORED, matching
+from tests.unit.earlier.fixtures import NOW, STORED, directories_of, matching
 from trivet.node.services.application import releases
+
+
+def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
+    if hasattr(metafunc.function, "opens"):
+        sources = directories_of(metafunc.definition.path.stem.removeprefix("test_"))
+        metafunc.parametrize("stored", sources, indirect=True, ids=lambda path: path.relative_to(STORED).parts[0])
 
 
 @pytest.fixture
 def stored(request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """Copy the files named by ``@opens`` from the module's commit, and set the clock to when they were written."""
-    source, copy = STORED / request.path.stem.removeprefix("test_"), tmp_path / "stored"
+    """Copy the files named by ``@opens``, and set the clock to when they were written."""
+    source, copy = request.param, tmp_path / "stored"
     for path in matching(source, *request.function.opens):
         (copy / path.relative_to(source)).parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(path, copy / path.relative_to(source))

@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 STORED = Path(__file__).parents[2] / "stored"
 NOW, OWNER, SECRET, GENERATED_SECRET = 1798416000.0, "anna@laptop:1", "not-a-secret", "not-a-secret-at-all"
 """The inputs of ``tests/stored/write.py``."""
+RELEASES = "[0-9]*.*.*"
 
 Test = TypeVar("Test", bound=Callable[..., None])
 
@@ -24,6 +25,11 @@ def opens(*patterns: str) -> Callable[[Test], Test]:
         return test
 
     return decorate
+
+
+def directories_of(commit: str) -> list[Path]:
+    """Return a commit's directory, and those with the same kinds of file as each later release wrote them."""
+    return [STORED / commit, *sorted(STORED.glob(f"{RELEASES}/{commit}"))]
 
 
 def matching(folder: Path, *patterns: str) -> set[Path]:

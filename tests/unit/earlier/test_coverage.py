@@ -9,13 +9,15 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.earlier.fixtures import STORED, matching
+from tests.unit.earlier.fixtures import RELEASES, STORED, directories_of, matching
 from tests.unit.earlier.writes import find_writes
 from trivet.node.health import formats
 
 TABLE = tomllib.loads((STORED / "writes.toml").read_text(encoding="utf-8"))
 TESTED_ELSEWHERE = {"7ef5897", "0ffdd6b", "__pycache__"}
-COMMITS = sorted({path.name for path in STORED.iterdir() if path.is_dir()} - TESTED_ELSEWHERE)
+COMMITS = sorted(
+    {path.name for path in STORED.iterdir() if path.is_dir() and not path.match(RELEASES)} - TESTED_ELSEWHERE
+)
 
 
 def problems(root: Path, table: dict) -> list[str]:
@@ -47,8 +49,9 @@ def test_every_numbered_format_has_a_fixture() -> None:
 def test_a_test_opens_every_fixture(commit: str) -> None:
     tests = vars(importlib.import_module(f"tests.unit.earlier.test_{commit}")).values()
     patterns = [pattern for test in tests for pattern in getattr(test, "opens", ())]
-    assert matching(STORED / commit, "*") - matching(STORED / commit, *patterns) == set()
-    assert [pattern for pattern in patterns if not matching(STORED / commit, pattern)] == []
+    for directory in directories_of(commit):
+        assert matching(directory, "*") - matching(directory, *patterns) == set()
+        assert [pattern for pattern in patterns if not matching(directory, pattern)] == []
 
 
 def checkout(root: Path, name: str, source: str) -> Path:
