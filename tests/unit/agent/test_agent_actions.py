@@ -10,6 +10,7 @@ import socket
 import subprocess
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -28,7 +29,8 @@ from trivet.node.services.database.repair import BOOTSTRAP, KILL_IF_HUNG, SETTLE
 from trivet.node.services.files import collect as files
 from trivet.node.services.files import liveness as files_pulse
 from trivet.node.services.files import repair as files_repair
-from trivet.node.services.files.repair import RESTART_BRICK, START_BRICK
+from trivet.node.services.files import stale_ports
+from trivet.node.services.files.repair import RESET_CLIENTS, RESTART_BRICK, START_BRICK
 from trivet.node.services.gateway import repair as gateway
 from trivet.node.services.proxy.haproxy import Server, parse_stat
 from trivet.node.services.rabbitmq.repair import GROW, JOIN, LEAVE_MAINTENANCE
@@ -71,6 +73,7 @@ def test_every_repair_action_is_implemented() -> None:
         KILL,
         START_BRICK,
         RESTART_BRICK,
+        RESET_CLIENTS,
         ALLOW_ALLOCATION,
         RETRY_ALLOCATION,
         JOIN,
@@ -156,8 +159,9 @@ def test_position_recovery_and_bootstrap_use_transient_units(orders: list[str]) 
 
 
 def test_missing_bricks_are_started(orders: list[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.setattr(files_repair, "reset_clients", lambda address, ports: orders.append(str(ports)) or set())
     perform(START_BRICK)
-    assert orders == ["gluster volume start shared force"]
+    assert orders == ["gluster volume start shared force", "range(49152, 49252)"]
     monkeypatch.setattr(files, "RUN_DIRECTORY", tmp_path)
     (tmp_path / "vols" / "shared").mkdir(parents=True)
     # The self-heal daemon is not a brick, and keeps running.
@@ -171,6 +175,21 @@ def test_missing_bricks_are_started(orders: list[str], monkeypatch: pytest.Monke
         (tmp_path / "vols" / "shared" / "brick.pid").write_text(f"{brick.pid}\n")
         perform(RESTART_BRICK)
         assert brick.wait(5) == -signal.SIGKILL
+
+
+def test_a_client_of_an_earlier_brick_port_is_accepted_and_disconnected(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(stale_ports, "LISTEN_SECONDS", 1.0)
+    with socket.create_server(("127.0.0.1", 0)) as brick, socket.create_server(("127.0.0.1", 0)) as stopped:
+        current, earlier = brick.getsockname(), stopped.getsockname()
+        stopped.close()
+        with ThreadPoolExecutor() as pool, socket.socket() as client:
+            result = pool.submit(stale_ports.reset_clients, "127.0.0.1", [current[1], earlier[1]])
+            while client.connect_ex(earlier):
+                assert not result.done()
+            client.settimeout(5)
+            assert client.recv(1) == b"" and result.result() == {"127.0.0.1"}
+    with pytest.raises(ConnectionRefusedError):
+        socket.create_connection(earlier)
 
 
 def test_keeps_an_allocation_limit_that_has_gained_an_owner(monkeypatch: pytest.MonkeyPatch) -> None:

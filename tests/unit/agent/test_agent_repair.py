@@ -31,7 +31,7 @@ from trivet.node.services.database.election import elect
 from trivet.node.services.database.facts import HUGE_ROWS, Client, DatabaseFacts
 from trivet.node.services.database.repair import BOOTSTRAP, SETTLE
 from trivet.node.services.files.facts import FilesFacts
-from trivet.node.services.files.repair import RESTART_BRICK, START_BRICK
+from trivet.node.services.files.repair import RESET_CLIENTS, RESTART_BRICK, START_BRICK
 from trivet.node.services.proxy.facts import Certificate
 from trivet.node.services.redis.facts import RedisFacts, RedisInstance, SentinelView
 from trivet.node.services.redis.repair import FOLLOW
@@ -430,6 +430,8 @@ def test_restarts_brick_self_heal_daemon_and_mount() -> None:
     unheard = {"bricks_unheard": ("10.0.0.2",), "heal": (), "heal_error": "gluster did not end in 3.0 s"}
     assert repair_actions(views.view(views.change(cluster, "n2", "files", **unheard), "n2")) == {(RESTART_BRICK, ())}
     assert repair_actions(views.view(views.change(cluster, "n1", "files", **unheard), "n1")) == set()
+    stale = views.change(cluster, "n1", "files", bricks_unheard=("10.0.0.2",))
+    assert [repair_actions(views.view(stale, name)) for name in ("n2", "n3")] == [{(RESET_CLIENTS, ())}, set()]
     two = views.change(cluster, "n2", "files", bricks_unheard=("10.0.0.1", "10.0.0.2"))
     assert repair_actions(views.view(two, "n2")) == set(), "the other two copies must be there"
     lost = views.change(cluster, "n2", "files", mounted=False, writable=False)

@@ -53,6 +53,7 @@ OTHERS = [
     "partition-1-1-1",
     "loss",
     "latency",
+    "stop-older-brick",
     "disk-full-reader",
     "disk-full-writer",
     "memory-exhausted",

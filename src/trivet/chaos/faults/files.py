@@ -75,6 +75,13 @@ def brick_scenarios() -> Iterator[Scenario]:
     yield scenario("freeze", "send SIGSTOP to", _signal_brick("STOP"), FROZEN_SECONDS)
     yield scenario("stop", "stop", _signal_brick("TERM"), STOPPED_SECONDS)
     yield scenario("disable", "stop and disable", _signal_brick("TERM"))
+    yield scenario("stop-older", "restart glusterd, and then stop", _stop_brick_after_glusterd_restart, STOPPED_SECONDS)
+
+
+def _stop_brick_after_glusterd_restart(injector: FaultInjector, targets: Targets) -> None:
+    """The brick registers with the new glusterd within 3 s. Its port is then listed twice, and outlives it."""
+    injector.on(targets.victim, "systemctl restart glusterd && sleep 5")
+    _signal_brick("TERM")(injector, targets)
 
 
 def _brick_pids(injector: FaultInjector) -> str:

@@ -333,6 +333,10 @@ class SettingValues:
         """Return a unit's systemd name, which may come from a setting."""
         return unit.name if isinstance(unit.name, str) else self[unit.name]
 
+    def numbers(self, port: Port) -> range:
+        """Return the numbers of a port or port range."""
+        return range(self[port], (port.last or self[port]) + 1)
+
     def span(self, port: Port) -> str:
         """Format a port or port range for the firewall."""
         return f"{self[port]}" if port.last is None else f"{self[port]}-{port.last}"
@@ -341,7 +345,7 @@ class SettingValues:
         """Raise ``ValueError`` if two ports have the same number, protocol and address."""
         taken: dict[tuple[str, Listen, int], Port] = {}
         for port in ports:
-            for number in range(self[port], (port.last or self[port]) + 1):
+            for number in self.numbers(port):
                 for binding in _bindings(port):
                     other = taken.setdefault((*binding, number), port)
                     if other is not port:

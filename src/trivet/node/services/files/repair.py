@@ -15,21 +15,25 @@ from trivet.node.common.symptom import (
     DOWN_CHECKS,
     HUNG_CHECKS,
     OUTAGE_CHECKS,
+    TRANSIENT_CHECKS,
     RepairAction,
     Symptom,
     View,
     hung,
     stopped,
 )
+from trivet.node.health.cluster import join_names
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.files.collect import brick_pids
 from trivet.node.services.files.command import gluster
 from trivet.node.services.files.facts import FilesFacts
 from trivet.node.services.files.liveness import GLUSTERD_PID, liveness_checks
-from trivet.node.specs.files import VOLUME
+from trivet.node.services.files.stale_ports import reset_clients
+from trivet.node.specs.files import BRICK_PORTS, VOLUME
 
 START_BRICK = "start brick"
 RESTART_BRICK = "restart brick"
+RESET_CLIENTS = "reset clients"
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
@@ -76,6 +80,19 @@ def _daemon_symptoms(view: View, files: FilesFacts) -> Iterator[Symptom]:
             remedy=RepairAction(RESTART_BRICK) if others_connected else None,
             alone=True,
         )
+    elif files.brick_online and (peers := _disconnected_peers(view)):
+        yield Symptom(
+            service="files",
+            subject="brick",
+            problem="disconnected",
+            reason=f"the local brick is running, but has no connection from the mount of {join_names(peers)}",
+            looks=TRANSIENT_CHECKS,
+            remedy=RepairAction(RESET_CLIENTS),
+        )
+
+
+def _disconnected_peers(view: View) -> list[str]:
+    return [name for name, facts in view.peers.items() if view.config.address in facts.of(FilesFacts).bricks_unheard]
 
 
 def _split_brain(view: View) -> Iterator[Symptom]:
@@ -94,11 +111,16 @@ def _split_brain(view: View) -> Iterator[Symptom]:
         )
 
 
-def _start_brick(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
+def _reset_clients(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
+    clients = reset_clients(config.address, config.terms.numbers(BRICK_PORTS))
+    return f"reset the clients that used an earlier port of the brick: {join_names(clients) or 'none'}"
+
+
+def _start_brick(arguments: Sequence[str], config: NodeConfig, data: Mapping[str, Any]) -> str:
     # On a started volume, this only starts the missing processes.
     volume = config.terms[VOLUME]
     gluster("volume", "start", volume, "force")
-    return f"started the missing processes of volume {volume}"
+    return f"started the missing processes of volume {volume}; {_reset_clients(arguments, config, data)}"
 
 
 def _restart_brick(arguments: Sequence[str], config: NodeConfig, data: Mapping[str, Any]) -> str:
@@ -116,7 +138,7 @@ def _is_waiting_for_peers(view: View, unit: str) -> bool:
 
 REPAIR = Repair(
     symptoms=symptoms,
-    acts={START_BRICK: _start_brick, RESTART_BRICK: _restart_brick},
+    acts={START_BRICK: _start_brick, RESTART_BRICK: _restart_brick, RESET_CLIENTS: _reset_clients},
     pulse=liveness_checks,
     waits_for_others=_is_waiting_for_peers,
     written_at_start=(GLUSTERD_PID,),
