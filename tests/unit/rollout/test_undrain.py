@@ -36,7 +36,7 @@ class World:
         self.told.append(f"{node.name} {' '.join(words[:2])}")
         if words[:2] == ("proxy", "wait"):
             self.awaited |= {*words[4].split(",")}
-        if words[:2] == ("search", "warm") and self.cold:
+        if words[:2] in (("search", "warm"), ("release", "visit")) and self.cold:
             raise self.cold
         return {"done": True, "first_ms": 120.0, "last_ms": 15.0}
 
@@ -113,6 +113,13 @@ def test_the_search_engine_stays_drained_when_the_node_comes_back(world: World) 
     undrained = {words.split()[-1] for words in world.told if " undrain " in words}
     assert undrained >= {"web", "database", "redis"} and not undrained & {"search", "all"}
     assert world.awaited == {"web", "db_reader"}
+
+
+@pytest.mark.parametrize("cold", [None, RemoteError("timed out")])
+def test_warms_up_php_before_undraining_it(world: World, cold: RemoteError | None) -> None:
+    world.cold = cold
+    steps(world).bring_back()
+    assert world.told[:2] == ["node-2 gets its cores", "node-2 release visit"] and "node-2 undrain web" in world.told
 
 
 @pytest.mark.parametrize("cold", [None, RemoteError("no copy here")])

@@ -360,9 +360,14 @@ class NodeSteps:
         return self._status_cache.look(heal_from).verdict
 
     def bring_back(self) -> None:
-        """Undrain all but the late-starting services, and wait until the node receives traffic."""
+        """Warm up and undrain all but the late-starting services, and wait until the node receives traffic."""
+        services = [service for service in self._hooks if service not in LATE_SERVICES]
+        # At the low priority of a drained node, a warm-up could take minutes.
+        self._priorities.restore_node_priority(self._node.name)
+        for hooks in self._hooks_of(services):
+            hooks.warm(self._context)
         self._undrain([name for name in drainable(self._environment.terms) if name not in LATE_SERVICES])
-        self._wait_until_used([service for service in self._hooks if service not in LATE_SERVICES])
+        self._wait_until_used(services)
         self._gateway.wait_back(self._node)
 
     def undrain(self) -> None:

@@ -1,15 +1,22 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rollout hooks for the web server, which is drained through HAProxy alone."""
+"""Rollout hooks for the web server: it is drained through HAProxy alone, and warmed up before it serves."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
 from trivet.changes.rollout.plan import Refusal
-from trivet.changes.rollout.service_hooks import ServiceHooks, Upgrade
+from trivet.changes.rollout.service_hooks import NodeContext, ServiceHooks, Upgrade
 from trivet.model.package_sources import PHP_SOURCE, PRESETS
 from trivet.node.specs.php import NOT_IN_DEBIAN
 from trivet.node.specs.web import PHP_VERSION
+
+WARM_UP_SECONDS = 60
+
+
+def warm_up(context: NodeContext) -> None:
+    """Request the release's warm-up pages. The health page alone leaves most of the application uncompiled."""
+    context.try_agent("warm-up failed, so the first pages will be slow", "release", "visit", timeout=WARM_UP_SECONDS)
 
 
 def check_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
@@ -48,4 +55,4 @@ def _unavailable_packages(upgrade: Upgrade) -> list[str]:
     return sorted(unavailable)
 
 
-HOOKS = ServiceHooks(drained_in=("web",), used_in=("web",), judge_upgrade=check_upgrade)
+HOOKS = ServiceHooks(drained_in=("web",), used_in=("web",), warm=warm_up, judge_upgrade=check_upgrade)
