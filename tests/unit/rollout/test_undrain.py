@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import nullcontext
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -16,6 +17,7 @@ from tests.unit.rollout.simulation import change_of
 from trivet.changes.rollout import steps as steps_module
 from trivet.changes.rollout.change import Kind
 from trivet.changes.rollout.lifecycle import AgentLifecycle
+from trivet.changes.rollout.services import web
 from trivet.changes.rollout.services.gateway import GatewayMove
 from trivet.changes.rollout.steps import NodeSteps
 from trivet.errors import ChangeHalted, RemoteError, TrivetError
@@ -120,6 +122,12 @@ def test_warms_up_php_before_undraining_it(world: World, cold: RemoteError | Non
     world.cold = cold
     steps(world).bring_back()
     assert world.told[:2] == ["node-2 gets its cores", "node-2 release visit"] and "node-2 undrain web" in world.told
+
+
+def test_names_the_warm_up_pages_that_failed() -> None:
+    pages = [{"path": f"/{status}", "status": status} for status in (0, 200, 503)]
+    web.warm_up(context := Mock(try_agent=Mock(return_value={"warmed": pages})))
+    context.tell.assert_called_once_with("warm-up failed, so the first pages will be slow: /0, /503")
 
 
 @pytest.mark.parametrize("cold", [None, RemoteError("no copy here")])

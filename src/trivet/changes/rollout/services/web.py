@@ -16,7 +16,10 @@ WARM_UP_SECONDS = 60
 
 def warm_up(context: NodeContext) -> None:
     """Request the release's warm-up pages. The health page alone leaves most of the application uncompiled."""
-    context.try_agent("warm-up failed, so the first pages will be slow", "release", "visit", timeout=WARM_UP_SECONDS)
+    warning = "warm-up failed, so the first pages will be slow"
+    response = context.try_agent(warning, "release", "visit", timeout=WARM_UP_SECONDS) or {}
+    if failed := [page["path"] for page in response.get("warmed", ()) if not 0 < page["status"] < 500]:
+        context.tell(f"{warning}: {', '.join(failed)}")
 
 
 def check_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
