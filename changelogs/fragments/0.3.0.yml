@@ -102,7 +102,7 @@ minor_changes:
   - >-
     limits - ``trivet_http_max_body_mib``, ``trivet_http_timeout_seconds`` and ``trivet_http_admin_timeout_seconds`` apply to all layers.
     ``TRIVET_TIMEOUT_FACTOR`` multiplies the controller's timeouts.
-  - rollout - a node adapts its services to its size when it boots, and serves once its warm-up pages are compiled, before its search engine has started.
+  - rollout - a node adapts its services to its size when it boots, and serves once it has compiled the PHP files in use, before its search engine has started.
   - agent - idle nodes use less CPU time, and the cluster recovers sooner after an outage of all nodes.
   - test probe - ``--capacity`` measures how many requests per second and orders per hour a shop can handle.
 

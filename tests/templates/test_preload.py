@@ -14,6 +14,7 @@ import pytest
 
 from tests.templates.daemons import Daemons
 from trivet.node.services.application import preload
+from trivet.node.services.web import opcache
 
 SAFE = {
     "Plain": "class Plain {}",
@@ -43,6 +44,7 @@ def php(request: pytest.FixtureRequest) -> Iterator[Php]:
         paths = {name: f"{home}/{number}.php" for number, name in enumerate(classes)}
         class_map = json.dumps({name: paths[name] for name in mapped or classes}).encode().hex()
         files = {
+            **opcache.SCRIPTS,
             **preload.render_files(home, str(home), "www-data"),
             **{paths[name]: f"<?php {source}" for name, source in classes.items()},
             "vendor/composer/autoload_classmap.php": f"<?php return json_decode(hex2bin('{class_map}'), true);",
@@ -95,6 +97,6 @@ def test_the_next_list_has_the_preloaded_files_and_then_the_most_used(php: Php) 
     classes = {"Plain": SAFE["Plain"], "rare": "", "frequent": "", "once": ""}
     script = f"""foreach (['rare' => 2, 'frequent' => 5, 'once' => 1] as $name => $count)
         while ($count--) include $paths[$name];
-        require __DIR__ . '/{preload.USAGE_SCRIPT}';"""
+        require __DIR__ . '/{opcache.USAGE}';"""
     listed = php(classes, script, listed=["Plain"], options=["opcache.file_update_protection=0"])
     assert [name for name in listed if name in classes] == ["Plain", "frequent", "rare"]

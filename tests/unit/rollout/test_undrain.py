@@ -21,7 +21,7 @@ from trivet.changes.rollout.services import web
 from trivet.changes.rollout.services.gateway import GatewayMove
 from trivet.changes.rollout.steps import NodeSteps
 from trivet.errors import ChangeHalted, RemoteError, TrivetError
-from trivet.machines.remote import RemoteResult
+from trivet.machines.remote import Nodes, RemoteResult
 from trivet.model import Node
 
 
@@ -33,6 +33,7 @@ class World:
         self.told: list[str] = []
         self.awaited: set[str] = set()
         self.cold: RemoteError | None = None
+        self.used_files: dict[str, Any] = {}
 
     def agent(self, node: Node, *words: str, timeout: float = 30) -> dict[str, Any]:
         self.told.append(f"{node.name} {' '.join(words[:2])}")
@@ -40,7 +41,19 @@ class World:
             self.awaited |= {*words[4].split(",")}
         if words[:2] in (("search", "warm"), ("release", "visit")) and self.cold:
             raise self.cold
+        if words == ("release", "usage"):
+            if isinstance(files := self.used_files.get(node.name, {}), RemoteError):
+                raise files
+            return {"files": files}
         return {"done": True, "first_ms": 120.0, "last_ms": 15.0}
+
+    def send(self, node: Node, command: Sequence[str], text: str, _timeout: float) -> RemoteResult:
+        self.told.append(f"{node.name} {' '.join(command[1:])} {text}")
+        if self.cold:
+            return RemoteResult.unreachable(node.name, self.cold.message)
+        return RemoteResult(node.name, 0, '{"compiled": 1, "listed": 1}', "")
+
+    parse_response = staticmethod(Nodes.parse_response)
 
     def run_agent(self, node: Node, words: Sequence[str], _timeout: float) -> RemoteResult:
         self.told.append(f"{node.name} {' '.join(words)}")
@@ -118,15 +131,23 @@ def test_the_search_engine_stays_drained_when_the_node_comes_back(world: World) 
 
 
 @pytest.mark.parametrize("cold", [None, RemoteError("timed out")])
-def test_warms_up_php_before_undraining_it(world: World, cold: RemoteError | None) -> None:
-    world.cold = cold
+@pytest.mark.parametrize("first", [{}, RemoteError("unreachable")])
+def test_warms_up_php_before_undraining_it(world: World, cold: RemoteError | None, first: object) -> None:
+    world.cold, world.used_files = cold, {"node-1": first, "node-3": {"shop": ["/app/a.php"]}}
     steps(world).bring_back()
-    assert world.told[:2] == ["node-2 gets its cores", "node-2 release visit"] and "node-2 undrain web" in world.told
+    assert world.told[:5] == [
+        "node-2 gets its cores",
+        "node-1 release usage",
+        "node-3 release usage",
+        'node-2 release compile {"shop": ["/app/a.php"]}',
+        "node-2 release visit",
+    ]
+    assert "node-2 undrain web" in world.told
 
 
 def test_names_the_warm_up_pages_that_failed() -> None:
     pages = [{"path": f"/{status}", "status": status} for status in (0, 200, 503)]
-    web.warm_up(context := Mock(try_agent=Mock(return_value={"warmed": pages})))
+    web.warm_up(context := Mock(environment=Mock(proxies=()), try_agent=Mock(return_value={"warmed": pages})))
     context.tell.assert_called_once_with("warm-up failed, so the first pages will be slow: /0, /503")
 
 

@@ -113,3 +113,16 @@ def test_does_not_reload_a_stopped_service(node: Node) -> None:
     node.state = "inactive"
     assert web.reload_php([UNIT], views.config(1)) == {"reloaded": [], "drained": False}
     assert node.happened == []
+
+
+def test_compiles_the_used_files_again_before_it_serves(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(web, "unit_state", lambda _unit, _deadline: "active")
+    monkeypatch.setattr(web.opcache, "used_files", lambda name: node.note(f"list {name}") or ["/app/a.php"])
+    monkeypatch.setattr(web.opcache, "compile_files", lambda name, files, _limit: node.note(f"compile {name} {files}"))
+    web.reload_php([f"{web.UNIT}shop.service", "php8.4-fpm.service"], views.config(1))
+    assert node.happened[-4:] == [
+        "list shop, drained",
+        "reload, drained",
+        "compile shop ['/app/a.php'], drained",
+        "wait",
+    ]

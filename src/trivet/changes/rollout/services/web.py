@@ -3,23 +3,52 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
+from contextlib import suppress
 
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.rollout.service_hooks import NodeContext, ServiceHooks, Upgrade
+from trivet.errors import RemoteError
 from trivet.model.package_sources import PHP_SOURCE, PRESETS
 from trivet.node.specs.php import NOT_IN_DEBIAN
 from trivet.node.specs.web import PHP_VERSION
 
 WARM_UP_SECONDS = 60
+COMPILE_SECONDS = 90
+"""Exceeds the agent's own limit."""
+WARNING = "warm-up failed, so the first pages will be slow"
 
 
 def warm_up(context: NodeContext) -> None:
-    """Request the release's warm-up pages. The health page alone leaves most of the application uncompiled."""
-    warning = "warm-up failed, so the first pages will be slow"
-    response = context.try_agent(warning, "release", "visit", timeout=WARM_UP_SECONDS) or {}
+    """Compile the PHP files that another node uses, and request the release's warm-up pages."""
+    _compile_used_files(context)
+    response = context.try_agent(WARNING, "release", "visit", timeout=WARM_UP_SECONDS) or {}
     if failed := [page["path"] for page in response.get("warmed", ()) if not 0 < page["status"] < 500]:
-        context.tell(f"{warning}: {', '.join(failed)}")
+        context.tell(f"{WARNING}: {', '.join(failed)}")
+
+
+def _compile_used_files(context: NodeContext) -> None:
+    if not (files := _used_files(context)):
+        return
+    arguments = ("release", "compile")
+    result = context.nodes.send(context.node, ["trivet-agent", *arguments], json.dumps(files), COMPILE_SECONDS)
+    try:
+        response = context.nodes.parse_response(result, arguments)
+    except RemoteError as error:
+        context.tell(f"{WARNING}: {error.message}")
+    else:
+        context.tell(f"compiled {response['compiled']} of the {response['listed']} PHP files that another node uses")
+
+
+def _used_files(context: NodeContext) -> dict[str, list[str]]:
+    """Return the files in the OPcache of the first other node that has any, by application."""
+    for node in context.environment.proxies:
+        if node.name != context.node.name:
+            with suppress(RemoteError):
+                if files := context.nodes.agent(node, "release", "usage").get("files"):
+                    return dict(files)
+    return {}
 
 
 def check_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:

@@ -39,6 +39,7 @@ from trivet.node.services.application.instance import START_SECONDS, Instance
 from trivet.node.services.application.php import InventoryPhp
 from trivet.node.services.application.releases import Store
 from trivet.node.services.application.shell import NO_RELEASE
+from trivet.node.services.web import opcache
 from trivet.node.services.web.reload import reload_php
 from trivet.node.specs.application import HOOKS, STEPS
 from trivet.node.specs.web import PHP_VERSION
@@ -67,6 +68,8 @@ def add_commands(subparsers: Subparsers) -> None:
     warm = add("warm", run_warm, "reload a prepared instance and request its warm-up pages", "instance")
     warm.add_argument("--return", dest="is_return", action="store_true", help="roll back; keep the compiled code")
     add("clear-blocks", run_clear_blocks, "clear the blocks that an instance of Magento has cached", "instance")
+    add("usage", run_usage, "list the PHP files that the active instances use most")
+    add("compile", run_compile, "compile the files that `usage` listed on another node, from standard input")
     add("visit", run_visit, "request the active instance's warm-up pages")
     hook = add("hook", run_hook, "run a hook and stream its output to standard error", "instance")
     hook.add_argument("hook", choices=HOOKS)
@@ -227,6 +230,20 @@ def run_clear_blocks(args: argparse.Namespace, _config: Mapping[str, Any]) -> di
     if not all((target.code / name).is_file() for name in (magento.CONSOLE, magento.BOOTSTRAP)):
         return {"cleared": False}
     return hooks.evaluate_php(target, magento.CLEAR_BLOCKS, START_SECONDS)
+
+
+def run_usage(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+    used = {app.application: opcache.used_files(app.name) for app in instance.active_instances()}
+    return {"files": {application: files for application, files in used.items() if files}}
+
+
+def run_compile(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+    used, deadline = json.load(sys.stdin), time.monotonic() + opcache.COMPILE_SECONDS
+    counts = [
+        opcache.compile_files(app.name, used.get(app.application, ()), deadline - time.monotonic())
+        for app in instance.active_instances()
+    ]
+    return {"compiled": sum(counts), "listed": sum(map(len, used.values()))}
 
 
 def run_visit(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:

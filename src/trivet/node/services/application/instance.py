@@ -21,6 +21,7 @@ from trivet.node.common.errors import AgentError
 from trivet.node.health import formats
 from trivet.node.services.application import preload
 from trivet.node.services.application.schedule import Cron
+from trivet.node.services.web import opcache
 from trivet.node.specs.application import BUILT, HOME, INSTANCES, RELEASES, SHARED_MEMORY_MIB, UNIT
 from trivet.node.specs.host import AGENT_PROGRAM
 from trivet.node.specs.magento import PROGRAM as MAGENTO_PROGRAM
@@ -33,19 +34,6 @@ PHP_SETTINGS = "php"
 """Instance subdirectory that the application's user can read, because command-line PHP runs as that user."""
 SCAN_DIRECTORIES = {"cli": "cli.d", "fpm": "fpm.d"}
 """Instance subdirectories with symlinks to its extensions and the node's PHP settings, by SAPI."""
-REFRESH_FILE = f"{PHP_SETTINGS}/refresh.php"
-REFRESHED = b"refreshed"
-REFRESH = """<?php
-$mounts = json_decode(hex2bin('{mounts}'));
-foreach (array_keys(opcache_get_status()['scripts']) as $path) {{
-    foreach ($mounts as $mount) {{
-        str_starts_with($path, "$mount/") && opcache_invalidate($path, true);
-    }}
-}}
-function_exists('apcu_clear_cache') && apcu_clear_cache();
-echo '{done}';
-"""
-"""PHP script that makes PHP-FPM forget what it has cached from the writable mounts."""
 BIN = "bin"
 """Instance subdirectory that comes first in the ``PATH`` of its processes."""
 DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -255,12 +243,11 @@ def write(instance: Instance, gid: int) -> None:
     # Only root can read the contents, except for the PHP settings.
     staged.mkdir(mode=0o711)
     search_path = f"{instance.directory}/{BIN}:{instance.environment.get('PATH', DEFAULT_PATH)}"
-    targets = json.dumps([mount.target for mount in instance.mounts])
     texts = {
         **instance.files,
         "environment": environment_file({**instance.environment, "PATH": search_path}),
         **{f"hooks/{name}": script for name, script in instance.hooks.items()},
-        REFRESH_FILE: REFRESH.format(mounts=targets.encode().hex(), done=REFRESHED.decode()),
+        **opcache.SCRIPTS,
         DESCRIPTION: json.dumps(instance.to_dict()),
     }
     for name, text in texts.items():

@@ -10,22 +10,11 @@ from pathlib import Path
 
 SETTINGS = "05-preload.ini"
 """An instance with this file preloads. PHP-FPM reads it first, so the inventory and the project can override it."""
-SCRIPT, USAGE_SCRIPT = "php/preload.php", "php/usage.php"
+SCRIPT = "php/preload.php"
 LIST = "php/preload.json"
 """The paths to preload, most used first. Each node has its own list."""
 MAX_FILES = 3000
-LISTED_FILES = 10_000
-"""More than are preloaded, because the list also has templates and other files without a class."""
-INHERITED_FILES = 2700
-"""OPcache counts no hits of preloaded files, so they are kept up to this number. The rest is chosen again."""
-
-USAGE = """<?php
-$status = opcache_get_status();
-$hits = array_filter(array_column($status['scripts'], 'hits', 'full_path'));
-arsort($hits);
-$preloaded = array_slice($status['preload_statistics']['scripts'] ?? [], 0, @INHERITED@);
-echo json_encode(array_slice(array_unique([...$preloaded, ...array_keys($hits)]), 0, @LISTED@));
-"""
+"""Exceeds ``opcache.PRELOADED_FILES``, so that each release chooses some files again."""
 
 PRELOAD = r"""<?php
 (static function (string $list, string $classMap): void {
@@ -81,5 +70,4 @@ def render_files(directory: Path, home: str, user: str) -> dict[str, str]:
     return {
         SETTINGS: f'opcache.preload = "{directory / SCRIPT}"\nopcache.preload_user = "{user}"\n',
         SCRIPT: script.replace("@HOME@", home),
-        USAGE_SCRIPT: USAGE.replace("@INHERITED@", str(INHERITED_FILES)).replace("@LISTED@", str(LISTED_FILES)),
     }

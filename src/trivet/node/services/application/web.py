@@ -9,7 +9,6 @@ theirs with the old configuration.
 from __future__ import annotations
 
 import contextlib
-import json
 import socket
 import time
 from collections.abc import Mapping
@@ -24,8 +23,7 @@ from trivet.node.common.wait import attempts, wait_until
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, http_get
 from trivet.node.health.http import Response, exchange
-from trivet.node.services.application import preload
-from trivet.node.services.application.instance import CURRENT, REFRESH_FILE, REFRESHED, Instance, is_active
+from trivet.node.services.application.instance import CURRENT, Instance, is_active
 from trivet.node.specs.application import INSTANCES, SOCKETS
 from trivet.node.specs.web import NGINX_PORT, PHP_VERSION
 
@@ -41,7 +39,6 @@ REDIRECTS = 3
 """Maximum same-host redirects to follow. Magento redirects to HTTPS before it renders a page."""
 POLL_SECONDS = 0.05
 INSTANCE_PATH = "/trivet-instance"
-REFRESH_HOST = "refresh.trivet.invalid"
 LOCAL_ONLY = "if ($server_addr != 127.0.0.1) { return 404; }"
 
 
@@ -117,20 +114,6 @@ def candidate_server(instance: Instance) -> str:
     real_ip_header X-Forwarded-For;
 {instance.nginx}
 }}
-server {{
-    listen unix:{candidate_socket(instance)};
-    server_name {REFRESH_HOST};
-    location / {{
-        fastcgi_param REQUEST_METHOD GET;
-        fastcgi_param SCRIPT_FILENAME {instance.directory / REFRESH_FILE};
-        fastcgi_pass unix:{SOCKETS.default / instance.name}.sock;
-    }}
-    location ~ ^/usage/(?<running>[a-z0-9_-]+)$ {{
-        fastcgi_param REQUEST_METHOD GET;
-        fastcgi_param SCRIPT_FILENAME {instance.directory / preload.USAGE_SCRIPT};
-        fastcgi_pass unix:{SOCKETS.default}/$running.sock;
-    }}
-}}
 """
 
 
@@ -150,21 +133,6 @@ def remove_candidate() -> None:
         CANDIDATE.unlink()
         if is_active(NGINX):
             _reload()
-
-
-def refresh(instance: Instance) -> bool:
-    """Make a candidate read its mounts again, without the reload that would empty OPcache. Return whether it did."""
-    with contextlib.suppress(OSError, ValueError, NoAnswer):
-        return _get(candidate_socket(instance), "/", {"Host": REFRESH_HOST, "Connection": "close"}).body == REFRESHED
-    return False
-
-
-def used_files(candidate: Instance, running: Instance) -> list[str]:
-    """Return the PHP files that a running instance uses, most used first; none if it does not say."""
-    with contextlib.suppress(OSError, ValueError, NoAnswer):
-        headers = {"Host": REFRESH_HOST, "Connection": "close"}
-        return list(json.loads(_get(candidate_socket(candidate), f"/usage/{running.name}", headers).body))
-    return []
 
 
 def warm(instance: Instance, redirects: int = REDIRECTS) -> list[PageResult]:

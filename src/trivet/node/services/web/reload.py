@@ -20,6 +20,8 @@ from trivet.node.health.config import DRAIN_DIRECTORY, NodeConfig
 from trivet.node.health.external import NoAnswer, OperationDeadline, http_get, unit_state
 from trivet.node.services.proxy.command import query_agent
 from trivet.node.services.proxy.haproxy import ACTIVE_RESPONSE
+from trivet.node.services.web import opcache
+from trivet.node.specs.application import UNIT
 from trivet.node.specs.web import NGINX_PORT
 
 SERVICE = "web"
@@ -37,7 +39,7 @@ PROCESSES = Path("/proc")
 
 
 def reload_php(units: Sequence[str], config: NodeConfig, seconds: float = ACTIVE_REQUESTS_SECONDS) -> dict[str, object]:
-    """Reload the running PHP-FPM units, and wait until their old children have exited.
+    """Reload the running PHP-FPM units, wait until their old children have exited, and compile their files again.
 
     Args:
         seconds: How long to wait for active requests. Any that remain then get ``process_control_timeout`` to finish.
@@ -47,11 +49,16 @@ def reload_php(units: Sequence[str], config: NodeConfig, seconds: float = ACTIVE
     if not running:
         return {"reloaded": [], "drained": False}
     with _drained(config, seconds) as drained:
+        # A node that is not drained compiles what its requests need first.
+        names = [unit.removeprefix(UNIT).removesuffix(".service") for unit in running if unit.startswith(UNIT)]
+        used = {name: opcache.used_files(name) for name in names if drained}
         if "yes" in _unit_property("NeedDaemonReload", running):
             run_command(["systemctl", "daemon-reload"], SYSTEMD_SECONDS)
         before = _child_pids(running)
         run_command(["systemctl", "reload", *running], SYSTEMD_SECONDS)
         wait_until(lambda: not before & _child_pids(running), CHILDREN_SECONDS, POLL_SECONDS)
+        for name, files in used.items():
+            opcache.compile_files(name, files, opcache.COMPILE_SECONDS / len(used))
     return {"reloaded": running, "drained": drained}
 
 
@@ -65,7 +72,8 @@ def _drained(config: NodeConfig, seconds: float) -> Iterator[bool]:
     if flags.get(SERVICE) is not None or not is_another_node_serving(config):
         yield False
         return
-    flags.set(SERVICE, OWNER, DRAIN_PROPAGATION_SECONDS + seconds + SYSTEMD_SECONDS + CHILDREN_SECONDS)
+    reload_seconds = SYSTEMD_SECONDS + CHILDREN_SECONDS + opcache.COMPILE_SECONDS
+    flags.set(SERVICE, OWNER, DRAIN_PROPAGATION_SECONDS + seconds + reload_seconds)
     try:
         time.sleep(DRAIN_PROPAGATION_SECONDS)
         wait_until(lambda: count_active_requests(config) == 0, seconds, POLL_SECONDS)
