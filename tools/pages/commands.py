@@ -50,6 +50,6 @@ def _section(path: str, command: Any) -> str:
 def _synopsis(parameter: Any) -> str:
     value = str(parameter.metavar or str(parameter.name).upper())
     if parameter.param_type_name != "option":
-        return value
+        return value if parameter.required or value.startswith("[") else f"[{value}]"
     option = parameter.opts[0] if parameter.is_flag else f"{parameter.opts[0]}={value}"
     return str(option) if parameter.required else f"[{option}]"

@@ -83,7 +83,8 @@ def _default(role: str, option: dict[str, Any]) -> str:
 def _description(option: dict[str, Any]) -> str:
     sentences = _paragraphs(option)
     if choices := option.get("choices"):
-        sentences.append(f"One of {', '.join(f'`{choice}`' for choice in choices)}.")
+        quoted = ['`""`' if choice == "" else f"`{choice}`" for choice in choices]
+        sentences.append(f"One of {', '.join(quoted)}.")
     sentences += [f"`{key}`: {_description(inner)}" for key, inner in (option.get("options") or {}).items()]
     return re.sub(r"(?<!\\)\|", r"\\|", " ".join(sentences))
 

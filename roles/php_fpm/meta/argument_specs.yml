@@ -79,7 +79,7 @@ argument_specs:
         type: int
         default: '{{ trivet_sizing.opcache_strings_mib }}'
       php_fpm_opcache_validate_timestamps:
-        description: Check for changed code. Not needed for releases, which have new paths.
+        description: Check for changed code. Not needed for releases, because each has its own PHP-FPM.
         type: bool
         default: false
       php_fpm_ini:

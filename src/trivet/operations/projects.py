@@ -73,7 +73,7 @@ def recipe_files(directory: Path, *, environment: str | Environment = "productio
 
 
 def init_project(directory: Path, *, environment: str | Environment = "production") -> list[str]:
-    """Write the files of :func:`recipe_files`, and return their paths. Overwrites nothing."""
+    """Write the built-in recipe as editable files, and return their paths. Overwrites nothing."""
     files = recipe_files(directory, environment=environment)
     try:
         for name, text in sorted(files.items(), reverse=True):
