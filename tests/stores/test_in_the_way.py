@@ -9,12 +9,15 @@ import subprocess
 import threading
 import time
 from collections.abc import Mapping
+from contextlib import nullcontext
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 
 from trivet.node.common.errors import AgentError
+from trivet.node.services.backup import database
 from trivet.node.services.backup import files as files_module
 from trivet.node.services.backup import repository as module
 from trivet.node.services.backup.files import copy_files
@@ -169,3 +172,30 @@ def test_a_reader_waits_for_a_lock_that_is_taken_at_the_last_moment(
     locked()
     store.run(["restore", snapshot, "--target", str(shared)])
     assert (shared / "note").read_text() == "content"
+
+
+@pytest.fixture
+def copy_database(settings: Settings, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+    """A function that backs up a stream that stands in for mariadb-backup's. Like it, that reports a broken pipe."""
+    stream = ["sh", "-c", "trap '' PIPE; head --bytes=1000000 /dev/zero"]
+    monkeypatch.setattr(database, "_backup_command", lambda *_arguments: stream)
+    monkeypatch.setattr(database, "DIRECTORY", SimpleNamespace(default=tmp_path))
+    monkeypatch.setattr(database, "RowCounter", nullcontext)
+    monkeypatch.setattr(database, "run_sql", lambda *_arguments: "")
+    config, tags = SimpleNamespace(members=["one"]), {"backup": "a", "part": "database"}
+    return lambda source: database.copy_database(config, source, Repository(source), tags, "test", print)
+
+
+def test_the_database_is_copied_again_if_the_repository_was_locked(
+    copy_database, settings: Settings, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    killed(held(settings, "demo-3"))
+    locks = list((Path(settings.repository) / "locks").iterdir())
+    monkeypatch.setattr(Repository, "wait_until_unlocked", lambda _repository: [path.unlink() for path in locks])
+    assert copy_database(settings).bytes == 1_000_000
+    assert len(Repository(settings).snapshots(part="database")) == 1
+
+
+def test_a_failed_copy_of_the_database_reports_the_error_of_restic(copy_database, settings: Settings) -> None:
+    with pytest.raises(AgentError, match="backup_password does not match"):
+        copy_database(replace(settings, password="other"))

@@ -11,7 +11,7 @@ import re
 import signal
 import subprocess
 from collections import deque
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
 from functools import partial
 from pathlib import Path
@@ -34,6 +34,7 @@ FLAG = "database"
 FLAG_SECONDS = 24 * 3600.0
 COMMITS_BLOCKED = "Acquired locks for BACKUP STAGE BLOCK_COMMIT"
 """mariadb-backup prints this once commits are blocked. At that point the database and the copy are identical."""
+BROKEN_PIPE = "Broken pipe"
 _POSITION = re.compile(r"binlog position: .*GTID of the last change '([^']*)'")
 CHUNK_MIB = 10
 """mariadb-backup's read size, and the unit of its ``--throttle`` option."""
@@ -125,6 +126,18 @@ def copy_database(
     Args:
         owner: Recorded as the owner of the flow control flag.
     """
+    return repository.with_retries(partial(_copy, config, settings, repository, tags, owner, report), tags["part"])
+
+
+def _copy(
+    config: NodeConfig,
+    settings: Settings,
+    repository: Repository,
+    tags: Mapping[str, str],
+    owner: str,
+    report: Report,
+    options: Sequence[str],
+) -> Database:
     work_directory = DIRECTORY.default / "target"
     work_directory.mkdir(parents=True, exist_ok=True, mode=0o700)
     with out_of_flow_control(config, owner), RowCounter(str(MARIADB_SOCKET)) as rows:
@@ -132,7 +145,9 @@ def copy_database(
             subprocess.Popen(
                 _backup_command(settings, work_directory), stdout=subprocess.PIPE, stderr=subprocess.PIPE
             ) as backup,
-            repository.start_upload(["--stdin", "--stdin-filename", STREAM], tags, stdin=backup.stdout) as upload,
+            repository.start_upload(
+                [*options, "--stdin", "--stdin-filename", STREAM], tags, stdin=backup.stdout
+            ) as upload,
         ):
             assert backup.stdout is not None and backup.stderr is not None
             # Leave restic as the pipe's only reader, so that the copy stops if restic dies.
@@ -142,6 +157,9 @@ def copy_database(
                 for line in backup.stderr:
                     monitor.feed(line.decode(errors="replace"))
             if backup.wait() != 0:
+                if any(BROKEN_PIPE in line for line in monitor.last):
+                    # restic has failed, and only its error says why.
+                    upload.result()
                 upload.process.terminate()
                 raise AgentError(f"mariadb-backup: {'; '.join(monitor.last)[-800:]}")
             saved = upload.result()

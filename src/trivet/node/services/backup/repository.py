@@ -15,9 +15,9 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import IO, Any, NoReturn
+from typing import IO, Any, NoReturn, TypeVar
 
 from trivet.node.common.errors import AgentError
 from trivet.node.common.wait import attempts
@@ -42,6 +42,8 @@ LOCK_WAIT_SECONDS = 600.0
 FORGET_SECONDS = 30.0
 """Maximum lock wait for queries. Every backup ends with a short `forget`, which takes an exclusive lock."""
 RETRY_SECONDS = 5.0
+UPLOAD_ATTEMPTS = 5
+"""Every upload of binary logs takes a short exclusive lock, which can begin just before another upload."""
 PRUNE_MARKER = DIRECTORY.default / "pruning"
 """Marker file that exists while this node prunes. It remains if the process is killed."""
 INCOMPLETE = 3
@@ -51,6 +53,8 @@ READ_ONLY_COMMANDS = ("cat", "dump", "list", "ls", "restore", "snapshots")
 """Commands that can run without a lock, which a full repository cannot create."""
 RESOURCE_LIMITS = {"GOMAXPROCS": "1", "GOGC": "20"}
 """Limit restic to one core and trade CPU time for memory, because the machine also serves customers."""
+
+Result = TypeVar("Result")
 
 
 @dataclass(frozen=True)
@@ -149,7 +153,7 @@ class Repository:
         allow_unreadable: bool = False,
         stdin: IO[bytes] | None = None,
     ) -> UploadResult:
-        """Create a snapshot, retrying once if a lock or a damaged parent snapshot caused a failure.
+        """Create a snapshot, with retries.
 
         Args:
             arguments: Options and paths for ``restic backup``.
@@ -157,23 +161,34 @@ class Repository:
             stdin: A seekable file, which is read from the start.
         """
 
-        def upload(argv: Sequence[str]) -> UploadResult:
+        def upload(options: Sequence[str]) -> UploadResult:
             if stdin is not None:
                 stdin.seek(0)
-            with self.start_upload(argv, tags, stdin) as running:
+            with self.start_upload([*options, *arguments], tags, stdin) as running:
                 return running.result(seconds, allow_unreadable=allow_unreadable)
 
-        try:
-            return upload(arguments)
-        except UploadError as failure:
-            if describe_lock(failure.errors):
-                self.wait_until_unlocked()
-                return upload(arguments)
-            if "loading snapshot" not in failure.errors:
-                raise
-        # restic 0.14 scans all snapshots for a parent, and fails on a damaged one.
-        parents = self.snapshots(part=tags["part"])[-1:]
-        return upload([*(["--parent", parents[0].id] if parents else ["--force"]), *arguments])
+        return self.with_retries(upload, tags["part"])
+
+    def with_retries(self, upload: Callable[[Sequence[str]], Result], part: str) -> Result:
+        """Call ``upload``, and again if it fails on a lock or a damaged parent snapshot. Nothing is saved then.
+
+        Args:
+            upload: Gets additional options for ``restic backup``, and raises ``UploadError``.
+        """
+        options: Sequence[str] = ()
+        for _ in range(UPLOAD_ATTEMPTS - 1):
+            try:
+                return upload(options)
+            except UploadError as failure:
+                if describe_lock(failure.errors):
+                    self.wait_until_unlocked()
+                elif "loading snapshot" in failure.errors and not options:
+                    # restic 0.14 scans all snapshots for a parent, and fails on a damaged one.
+                    parents = self.snapshots(part=part)[-1:]
+                    options = ["--parent", parents[0].id] if parents else ["--force"]
+                else:
+                    raise
+        return upload(options)
 
     @contextlib.contextmanager
     def start_upload(
