@@ -79,6 +79,10 @@ class LabFaultInjector:
         run(["btrfs", "qgroup", "limit", limit, f"0/{subvolume_id}", str(STORAGE)])
 
     def power_off(self, nodes: Sequence[str]) -> None:
+        by_name = instances.list_instances()
+        # The kernel closes the connections of a killed container. A machine without power tells its peers nothing.
+        for port in [self.port(node) for node in nodes if by_name[node].state == "Running"]:
+            self.host(["ip", "link", "set", port, "nomaster"])
         _in_parallel(lambda node: instances.stop(node, force=True), nodes)
 
     def power_on(self, nodes: Sequence[str]) -> None:
