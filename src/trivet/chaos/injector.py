@@ -79,16 +79,23 @@ class LabFaultInjector:
         run(["btrfs", "qgroup", "limit", limit, f"0/{subvolume_id}", str(STORAGE)])
 
     def power_off(self, nodes: Sequence[str]) -> None:
-        by_name = instances.list_instances()
         # The kernel closes the connections of a killed container. A machine without power tells its peers nothing.
-        for port in [self.port(node) for node in nodes if by_name[node].state == "Running"]:
-            self.host(["ip", "link", "set", port, "nomaster"])
+        self._set_links(nodes, "down")
         _in_parallel(lambda node: instances.stop(node, force=True), nodes)
 
     def power_on(self, nodes: Sequence[str]) -> None:
-        by_name = instances.list_instances()
-        stopped = [node for node in nodes if by_name[node].state != "Running"]
+        # A node still runs if `power_off` was interrupted.
+        running = self._set_links(nodes, "up")
+        stopped = [node for node in nodes if node not in running]
         _in_parallel(lambda node: run(["incus", "start", node], timeout=POWER_SECONDS), stopped)
+
+    def _set_links(self, nodes: Sequence[str], state: str) -> list[str]:
+        """Set the bridge ports of the running nodes up or down, and return those nodes."""
+        by_name = instances.list_instances()
+        ports = {node: self.port(node) for node in nodes if by_name[node].state == "Running"}
+        for port in ports.values():
+            self.host(["ip", "link", "set", port, state])
+        return list(ports)
 
     def _network(self, node: str) -> dict[str, Any]:
         state = json.loads(run(["incus", "query", f"/1.0/instances/{node}/state"]))
