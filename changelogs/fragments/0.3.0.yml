@@ -137,5 +137,6 @@ bugfixes:
   - grid - environments of an earlier Trivet accept pushes again. A failed fetch no longer makes webhooks ignore its branch.
   - lab - no longer deletes a foreign container whose name it needs, or uses the backup repository of the inventory that it copies.
   - logs - ``--follow`` shows the lines of later deploys. Shared logs are printed once, and merging respects time zones.
+  - test chaos - a node that loses power no longer closes its connections, which made the reported gaps too short.
   - test chaos - the ``disk-full`` scenarios keep the disk full. Scenarios that the lab cannot run no longer count as passed.
   - test probe - the mix ``toolkit`` abandons carts. Without that, a shop looked faster.
