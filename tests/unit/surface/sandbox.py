@@ -154,6 +154,9 @@ def _redirect_sockets(server_port):
         super(socket.socket, self).listen(*arguments)
 
     def redirected(self, address):
+        if isinstance(address, str) and Path(address).match("trivet-app/*.sock"):
+            # The fake server speaks HTTP, so it would never answer a request for PHP-FPM.
+            raise ConnectionRefusedError(address)
         if Path(address).is_socket() if isinstance(address, str) else address[1] in own_ports:
             return connect(self, address if isinstance(address, str) else ("127.0.0.1", address[1]))
         with socket.socket() as other:
