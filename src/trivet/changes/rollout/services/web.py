@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from contextlib import suppress
 
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.rollout.service_hooks import NodeContext, ServiceHooks, Upgrade
@@ -38,16 +37,18 @@ def _compile_used_files(context: NodeContext) -> None:
     except RemoteError as error:
         context.tell(f"{WARNING}: {error.message}")
     else:
-        context.tell(f"compiled {response['compiled']} of the {response['listed']} PHP files that another node uses")
+        context.tell(f"OPcache warm-up: processed {response['compiled']} of {response['listed']} PHP files in use")
 
 
 def _used_files(context: NodeContext) -> dict[str, list[str]]:
     """Return the files in the OPcache of the first other node that has any, by application."""
     for node in context.environment.proxies:
         if node.name != context.node.name:
-            with suppress(RemoteError):
+            try:
                 if files := context.nodes.agent(node, "release", "usage").get("files"):
                     return dict(files)
+            except RemoteError as error:
+                context.tell(f"cannot list the PHP files in use: {error.message}")
     return {}
 
 
