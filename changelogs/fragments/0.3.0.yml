@@ -127,6 +127,7 @@ bugfixes:
   - node restart - needs no provider without ``--reboot``.
   - haproxy - if all web servers are too busy to pass their health checks, requests wait for up to 60 s instead of getting 503.
   - files - reading a file that another node had just replaced no longer fails. glusterd starts after the brick's disk is mounted.
+  - files - a node that loses power stalls the others for 2 s instead of 5 s. It applies to each mount from its next connection.
   - files - mounts reconnect to a brick that was stopped after a restart of glusterd. They stayed on two copies until a remount.
   - agent - no longer interrupts a long InnoDB crash recovery, or kills the slow MariaDB of a single node.
   - redis - the session instance starts after a power failure. On a single node, the healer copies a corrupt log and truncates it.
@@ -136,7 +137,9 @@ bugfixes:
   - search - the vendor's OpenSearch 2.19.4 installs, and upgrades to 3.
   - grid - environments of an earlier Trivet accept pushes again. A failed fetch no longer makes webhooks ignore its branch.
   - lab - no longer deletes a foreign container whose name it needs, or uses the backup repository of the inventory that it copies.
+  - status - ``--watch`` prints each change if its output is a pipe or a file. It printed nothing until it ended.
   - logs - ``--follow`` shows the lines of later deploys. Shared logs are printed once, and merging respects time zones.
   - test chaos - a node that loses power no longer closes its connections, which made the reported gaps too short.
   - test chaos - the ``disk-full`` scenarios keep the disk full. Scenarios that the lab cannot run no longer count as passed.
+  - test probe - ``--probe`` measures a change for up to a day. It stopped after an hour, without a message.
   - test probe - the mix ``toolkit`` abandons carts. Without that, a shop looked faster.

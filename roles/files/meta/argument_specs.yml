@@ -28,7 +28,7 @@ argument_specs:
         type: path
         default: /srv/shared
       files_ping_timeout_seconds:
-        description: Seconds that clients block on an unresponsive node, at least 2. A busy node must respond within it.
+        description: Seconds that clients block on a hung brick, at least 2. A dead node is dropped up to 3 s sooner. A busy node must respond in time.
         type: int
         default: 5
       files_attribute_timeout_seconds:

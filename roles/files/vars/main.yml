@@ -39,14 +39,16 @@ __files_client_files:
 
 __files_base_options:
   auth.allow: "{{ (__files_addresses + __files_client_addresses) | join(',') }}"
-  # Clients block for this long when a node fails. Its locks are released with its connection, so the bricks must detect the
-  # failure as fast as the clients.
+  # Clients block for this long when a brick hangs.
   network.ping-timeout: "{{ files_ping_timeout_seconds }}"
-  client.tcp-user-timeout: "{{ files_ping_timeout_seconds }}"
-  server.tcp-user-timeout: "{{ files_ping_timeout_seconds }}"
-  client.keepalive-time: 2
+  # A dead node is dropped sooner than a slow brick, whose kernel still acknowledges packets.
+  client.tcp-user-timeout: "{{ [files_ping_timeout_seconds | int - 3, 2] | max }}"
+  # With that timeout, one lost keepalive closes a connection. So only a client that has been idle for long sends any.
+  client.keepalive-time: 10
   client.keepalive-interval: 1
   client.keepalive-count: 3
+  # The locks of a dead node are released with its connection.
+  server.tcp-user-timeout: "{{ files_ping_timeout_seconds }}"
   server.keepalive-time: 2
   server.keepalive-interval: 1
   server.keepalive-count: 3
