@@ -8,7 +8,7 @@ import time
 from collections.abc import Iterable
 from contextlib import closing
 from dataclasses import replace
-from itertools import chain
+from itertools import chain, groupby
 from typing import Annotated
 
 import typer
@@ -29,7 +29,7 @@ COLOURS = {State.HEALTHY: "green", State.BUSY: "yellow", State.BROKEN: "bold red
 
 def status(
     env: DefaultEnv,
-    watch: Annotated[bool, typer.Option("--watch", help="Refresh until Ctrl-C.")] = False,
+    watch: Annotated[bool, typer.Option("--watch", help="Refresh until Ctrl-C. In a pipe, print each change.")] = False,
     interval: Annotated[float, typer.Option(help="Seconds between refreshes.", min=1)] = 3.0,
     json: Json = False,
     fresh: Annotated[bool, typer.Option("--fresh", help="Collect all facts now; use no cached ones.")] = False,
@@ -55,9 +55,18 @@ def status(
         if json:
             for update in chain([report], reports):
                 output.data({"at": round(time.time(), 3), **update.to_dict()})
+        if not output.terminal.is_interactive:
+            # A live display writes nothing to a file or pipe until it ends.
+            for _, updates in groupby(chain([report], reports), _states):
+                output.print(time.strftime("%F %T UTC", time.gmtime()))
+                output.print(format_health(environment.description, next(updates)))
         with Live(format_health(environment.description, report), console=output.terminal, auto_refresh=False) as live:
             for update in reports:
                 live.update(format_health(environment.description, update), refresh=True)
+
+
+def _states(report: HealthReport) -> set[tuple[str, str | None, State]]:
+    return {(item.service, item.node, item.state) for item in report.findings}
 
 
 def format_health(environment: model.Environment, report: HealthReport) -> Group:

@@ -4,7 +4,9 @@
 from __future__ import annotations
 
 import io
+import re
 from pathlib import Path
+from types import SimpleNamespace
 
 from rich.console import Console
 from typer.testing import CliRunner
@@ -72,6 +74,18 @@ def test_missing_environment_exits_as_unknown() -> None:
     result = CliRunner().invoke(app, ["status", "no-such-environment"])
     assert isinstance(result.exception, InputError)
     assert result.exception.exit_code == 3
+
+
+def test_watch_prints_each_change_to_a_pipe_at_once(monkeypatch) -> None:
+    def watch(interval, fresh):
+        for finding in (WELL, WELL, BROKEN, BROKEN, WELL):
+            yield HealthReport("shop", ("shop-1",), (), (finding,))
+        raise KeyboardInterrupt
+
+    environment = SimpleNamespace(description=ENVIRONMENT, watch=watch)
+    monkeypatch.setattr("trivet.cli.status.Environment.load", lambda name: environment)
+    output = CliRunner().invoke(app, ["status", "shop", "--watch"]).stdout
+    assert re.findall(r"shop: (\w+)", output) == ["healthy", "broken", "healthy"]
 
 
 def test_nodes_with_the_same_problem_share_a_line() -> None:

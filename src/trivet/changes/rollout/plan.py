@@ -182,7 +182,7 @@ def _actions(roles: Roles) -> tuple[str, ...]:
     instances = " and ".join(roles.redis_primaries)
     redis = f"switches the {instances} primary over through Sentinel, then stops" if instances else "stops as a replica"
     addresses = ", ".join(roles.gateways)
-    gateway = f"{addresses} moves to the next node and back" if addresses else "holds no address"
+    gateway = f"moves {addresses} to the next node and back" if addresses else "holds no address"
     return (
         f"gateway: {'leaves and rejoins the balancer' if roles.balanced else gateway}",
         "web: accepts no new requests and finishes those in flight",
