@@ -16,7 +16,7 @@ from trivet.errors import TrivetError
 from trivet.machines.remote import WebTunnels
 from trivet.model import Environment
 from trivet.probe import BackgroundProbe, LiveStats, ProbeReport, ProbeSettings, base_urls
-from trivet.probe.settings import MAXIMUM_IN_FLIGHT
+from trivet.probe.settings import MAXIMUM_DURATION, MAXIMUM_IN_FLIGHT
 from trivet.probe.workloads import DEFAULT
 
 BEFORE_SECONDS = 30
@@ -25,7 +25,6 @@ REQUEST_TIMEOUT_SECONDS = 10.0
 """The request timeout during a change that does not hold requests."""
 MIN_IN_FLIGHT = 500
 """The limit on concurrent requests. It is raised for longer timeouts."""
-MAX_DURATION_SECONDS = 3600
 
 Result = TypeVar("Result")
 
@@ -76,7 +75,7 @@ def measured(
     # The tunnels are needed at the end to verify orders, so check them before the change.
     tunnels.check()
     settings = replace(
-        probe_settings_for(environment, rate, MAX_DURATION_SECONDS, contract),
+        probe_settings_for(environment, rate, MAXIMUM_DURATION, contract),
         timeout=patience,
         max_in_flight=min(MAXIMUM_IN_FLIGHT, max(MIN_IN_FLIGHT, round(rate * patience))),
         verify_urls=tunnels.urls,
