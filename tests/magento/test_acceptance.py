@@ -5,32 +5,24 @@ from __future__ import annotations
 
 import html
 import json
-import os
 import re
-import shutil
 import struct
 import subprocess
 import uuid
-from collections.abc import Iterator
 from pathlib import Path
 from urllib.parse import urlencode
 
 import pytest
 
-from tests.deploying import edit
-from tests.magento.lab import ADMINISTRATOR, DOMAIN, ShopLab, shop_lab, trivet, wait_for
+from tests.magento.changes import GATEWAYS, TABLE, add_schema_change, change_template, count, markers, table
+from tests.magento.lab import ADMINISTRATOR, DOMAIN, ShopLab, trivet, wait_for
 from trivet.api import load_environment
-from trivet.node.specs.magento import CONFIG_FILE
-from trivet.operations.new_inventory import EnvironmentKind
-from trivet.operations.sample_products import SampleProduct, add_sample_products
+from trivet.operations.sample_products import SampleProduct
 from trivet.probe.workloads.magento import ADDRESS
 from trivet.release.build.verbatim import _has_scripts
 from trivet.release.project import check
 from trivet.release.project.nodejs import uses_nodejs
 
-HERE = Path(__file__).parent
-MODULE, TABLE = "app/code/Trivet/Acceptance", "trivet_acceptance"
-GATEWAYS = range(EnvironmentKind.PRODUCTION.node_count)
 ADMIN_PAGE = f"/{ADMINISTRATOR['ADMIN_URL']}/"
 OPERATION_COMPLETE, OPERATION_OPEN = 1, 4
 ADMIN_TOKEN = r"""
@@ -45,89 +37,10 @@ echo "\n" . $tokens->createAdminAccessToken($argv[1], $argv[2]);
 
 
 @pytest.fixture(scope="module")
-def project(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """A copy of the repository, with the test's module."""
-    source, copy = Path(os.environ["TRIVET_MAGENTO"]).resolve(), tmp_path_factory.mktemp("project") / "shop"
-    trivet("project", "check", source)
-    subprocess.run(["cp", "--archive", "--reflink=auto", source, copy], check=True)
-    root = root_of(copy)
-    shutil.copytree(HERE / "module", root / MODULE)
-    if (config := root / CONFIG_FILE).is_file():
-        modules = r"""['"]modules['"]\s*=>\s*(\[|array\s*\()"""
-        text, count = re.subn(modules, r"\g<0>\n        'Trivet_Acceptance' => 1,", config.read_text(), count=1)
-        assert count, f"{CONFIG_FILE} lists no modules"
-        # It may be a link that leads out of the copy.
-        config.unlink()
-        config.write_text(text)
-    yield copy
-    shutil.rmtree(copy)
-
-
-def root_of(repository: Path) -> Path:
-    project = check(repository)
-    shops = [
-        item for item in project.applications if item.name in project.packages and project.packages[item.name].product
-    ]
-    assert shops, f"{repository} is not a Magento"
-    return repository / shops[0].root.strip("/")
-
-
-@pytest.fixture(scope="module")
-def lab(project: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopLab]:
-    """Yield a lab with the shop installed."""
-    with shop_lab("magento", project, EnvironmentKind.PRODUCTION, tmp_path_factory.mktemp("inventory")) as lab:
-        if lab.is_live():
-            for number in range(1, count(lab, "patch") + 1):
-                add_schema_change(lab, number)
-        else:
-            if not check(project).generated:
-                # ece-tools starts no consumers by default.
-                trivet("variable", "set", lab.name, "CRON_CONSUMERS_RUNNER", '{"cron_run": true}')
-            trivet("project", "check", project, "--environment", lab.name)
-            lab.deploy()
-        yield lab
-
-
-@pytest.fixture(scope="module")
-def products(lab: ShopLab) -> list[SampleProduct]:
-    return add_sample_products(load_environment(lab.name))
-
-
-@pytest.fixture(scope="module")
 def admin(lab: ShopLab) -> dict[str, str]:
     """The header of an administrator's REST request."""
     output = lab.run("php", "-r", ADMIN_TOKEN, ADMINISTRATOR["ADMIN_USERNAME"], ADMINISTRATOR["ADMIN_PASSWORD"])
     return {"Authorization": f"Bearer {output.splitlines()[-1]}"}
-
-
-def table(lab: ShopLab) -> str:
-    """Return the name of the test's table, with the shop's table prefix."""
-    return lab.sql(f"SHOW TABLES LIKE '%{TABLE}'")[0]
-
-
-def count(lab: ShopLab, kind: str) -> int:
-    return int(lab.sql(f"SELECT COUNT(*) FROM {table(lab)} WHERE kind = '{kind}'")[0])
-
-
-def add_schema_change(lab: ShopLab, number: int) -> None:
-    """Add a column and a patch that fills it. They are numbered, because a kept lab has those of earlier runs."""
-    module = root_of(lab.project) / MODULE
-    column = f'<column xsi:type="varchar" name="note_{number}" length="64" nullable="true" comment="Note"/>'
-    edit(module / "etc/db_schema.xml", "<!-- further columns -->", f"{column}\n        <!-- further columns -->")
-    patch = module / f"Setup/Patch/Data/FillColumn{number}.php"
-    patch.parent.mkdir(parents=True, exist_ok=True)
-    patch.write_text((HERE / "FillColumn.php").read_text().replace("NUMBER", str(number)))
-
-
-def change_template(lab: ShopLab) -> str:
-    marker = f"trivet-marker-{uuid.uuid4().hex}"
-    (root_of(lab.project) / MODULE / "view/frontend/templates/marker.phtml").write_text(f"<p>{marker}</p>\n")
-    return marker
-
-
-def markers(lab: ShopLab) -> set[str]:
-    """Return the markers that the home page shows at the gateway addresses."""
-    return {re.findall(r"trivet-marker-\w+", lab.request("/", gateway=gateway).text)[0] for gateway in GATEWAYS}
 
 
 def search(lab: ShopLab, text: str) -> str:
