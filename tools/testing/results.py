@@ -26,6 +26,7 @@ NEVER_COVERED = (
     str(FILE),
     "*.md",
     "docs/*",
+    "benchmarks/*",
     "changelogs/*",
     "tests/stored/*",
     "tests/unit/*",
