@@ -29,6 +29,7 @@ from trivet.api import Environment
 from trivet.api.types import GuardOptions
 from trivet.changes.run.events import StepEnded
 from trivet.containers.machine import install_packages
+from trivet.containers.power import power_off
 from trivet.machines.lab import LabState
 from trivet.node.common.wait import wait_until
 from trivet.node.services.guard.rule_set import ANONYMOUS, BOTS, FILTER
@@ -124,7 +125,7 @@ def measure_apply(lab: LabState) -> Iterator[Row]:
     )
     failed = f"; {report.total.failures} of {report.total.requests} requests failed"
     yield row(f"during a resize at {RESIZE_RATE} requests/s", durations, failed)
-    run("incus", "stop", "--force", lost)
+    power_off(lost)
     try:
         wait_until(lambda: all(page_status(environment, address, "/") == 200 for address in lab.gateways), 60, 1)
         yield row("while a node is off", repeated())

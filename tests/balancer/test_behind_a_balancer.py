@@ -15,6 +15,7 @@ from tests.balancer.targets import nodes_up
 from tests.failures.commands import Run, describe_failures, healthy, incus, on, trivet
 from tests.labs import converged
 from trivet.api import converge, measured
+from trivet.containers.power import power_off
 from trivet.errors import InputError
 from trivet.machines.ansible import load_environment
 from trivet.model import Environment
@@ -91,7 +92,7 @@ def test_dead_node_outage_stays_within_the_documented_limit(lab: Environment) ->
     promised, dead = lab.balancer.checks.dead_seconds, lab.nodes[1].name
 
     def work() -> None:
-        incus("stop", "--force", dead)
+        power_off(dead)
         try:
             time.sleep(promised + 30)
             assert nodes_up(lab.label) == 2

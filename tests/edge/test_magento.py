@@ -27,6 +27,7 @@ import pytest
 from tests.failures.commands import healthy, incus, on, trivet
 from tests.templates.edge import UNVERIFIED, Answer, load, until
 from trivet.api import load_environment, measured
+from trivet.containers.power import power_off
 from trivet.node.services.cache.relay import DOWNSTREAM_DELAY_SECONDS, REPEAT_SECONDS
 
 LAB = os.environ.get("TRIVET_EDGE_LAB", "")
@@ -241,7 +242,7 @@ def test_lost_node_fails_over_quickly_and_returns_without_stale_pages(shop: Mage
             return False
 
     began = time.monotonic()
-    incus("stop", "--force", lost)
+    power_off(lost)
     try:
         until(lambda: all(map(answers, shop.each)), 60)
         print(f"every gateway address answers after {time.monotonic() - began:.1f} s")

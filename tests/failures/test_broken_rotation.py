@@ -16,6 +16,7 @@ import pytest
 from tests.failures.commands import Run, describe_failures, healthy, incus, measure, on, record, sizes
 from trivet.api import Environment
 from trivet.chaos.injector import LabFaultInjector
+from trivet.containers.power import power_off
 from trivet.machines.lab import LabState
 from trivet.node.specs.service_spec import SettingValues
 from trivet.probe import ProbeReport
@@ -193,7 +194,7 @@ def test_halts_and_rolls_back_when_another_node_dies(environment: Environment, l
         run = Run("upscale", lab.name, "--size", size, "--yes")
         node = run.until("step begins", step="resize")["node"]
         dead = next(other.name for other in lab.nodes if other.name != node)
-        incus("stop", "--force", dead)
+        power_off(dead)
         halted(run, dead)
         status = subprocess.run(["trivet", "status", lab.name], capture_output=True, text=True, timeout=120)
         assert status.returncode == 2 and dead in status.stdout

@@ -9,8 +9,9 @@ from collections import Counter
 
 import pytest
 
-from tests.failures.commands import Run, describe_failures, healthy, incus, measure, on, record, trivet
+from tests.failures.commands import Run, describe_failures, healthy, measure, on, record, trivet
 from trivet.api import Environment
+from trivet.containers.power import power_off
 from trivet.machines.lab import LabState
 from trivet.node.common.wait import wait_until
 from trivet.node.specs.gateway import CERTIFICATE_FILE
@@ -112,7 +113,7 @@ def test_replaces_a_dead_machine_and_another_runs_its_crons(environment: Environ
     assert wait_until(lambda: bool(cron_runs(lab.nodes[0].name, began)), FIRST_CRON_SECONDS, 3.0), "no cron has run"
     node = on(lab.nodes[0].name, "cat /srv/shared/.trivet/cron-node").strip()
     on(node, "touch /root/of-the-old-machine")
-    incus("stop", "--force", node)
+    power_off(node)
 
     def work() -> None:
         run = Run("node", "replace", lab.name, "--node", node, "--yes")

@@ -17,13 +17,14 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.console_lab.controller import Console
-from tests.failures.commands import incus, on, trivet
+from tests.failures.commands import on, trivet
 from tests.labs import wait_until_healthy
 from tests.metrics.traffic import ALERTS, clear_alerts, eventually
 from tests.templates.edge import UNVERIFIED, until
 from tests.watched_tables import watched_shop
 from trivet.api import Environment as Shop
 from trivet.api import Guard, load_environment
+from trivet.containers.power import power_off
 from trivet.machines.lab import LabState
 from trivet.machines.remote import Nodes
 from trivet.metrics.read import Reader
@@ -200,7 +201,7 @@ def test_the_timer_alerts_once_for_each_marker_and_for_the_payments(lab: LabStat
 
 def test_a_replacement_machine_takes_the_rules(lab: LabState, client: Client, guard: Guard) -> None:
     guard.deny(["/marker/replaced"])
-    incus("stop", "--force", node := lab.nodes[2].name)
+    power_off(node := lab.nodes[2].name)
     trivet("node", "replace", lab.name, "--node", node, "--yes", timeout=2400)
     wait_until_healthy(lab.name)
     assert client.statuses("/marker/replaced") == {403} and not guard.rules().problems

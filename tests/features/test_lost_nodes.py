@@ -13,6 +13,7 @@ from tests.features import solr
 from tests.features.brokers import Brokers
 from tests.features.messages import fetch, send
 from tests.labs import wait_until_healthy
+from trivet.containers.power import power_off
 from trivet.machines.lab import LabState
 
 pytestmark = [pytest.mark.piece(number=3), pytest.mark.usefixtures("environment")]
@@ -24,7 +25,7 @@ def test_messages_and_documents_survive_the_loss_of_a_node(lab: LabState, broker
     lost, other = solr.active_and_other(lab)
     send(brokers.direct[lost], "accepted", MESSAGES)
     solr.add(other, name := uuid.uuid4().hex, commit=True)
-    incus("stop", "--force", lost)
+    power_off(lost)
     began = time.monotonic()
     try:
         assert sorted(fetch(brokers.direct[other], "accepted", len(MESSAGES), 60)) == sorted(MESSAGES)
@@ -42,7 +43,7 @@ def test_messages_and_documents_survive_a_power_cut_of_all_nodes(lab: LabState, 
     names = [node.name for node in lab.nodes]
     send(brokers.proxies, "kept", MESSAGES)
     solr.add(names[0], document := uuid.uuid4().hex, commit=True)
-    incus("stop", "--force", *names)
+    power_off(*names)
     incus("start", *names)
     print(f"healthy after {wait_until_healthy(lab.name):.0f} s")
     assert [on(name, "systemctl is-active rabbitmq-server") for name in names] == ["active\n"] * 3

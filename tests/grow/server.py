@@ -13,6 +13,7 @@ from tests.failures.commands import describe_failures, incus, on
 from tests.labs import wait_until_healthy
 from trivet.api import measured
 from trivet.changes.grow.plan import STEP_DESCRIPTIONS, Step
+from trivet.containers.power import power_off
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import LabState
 from trivet.machines.lab.search_packages import SEARCH_DIRECTORY
@@ -76,7 +77,7 @@ class Server:
         served = []
 
         def cut_power() -> None:
-            incus("stop", "--force", self.names[0])
+            power_off(self.names[0])
             time.sleep(45)
             served.extend(
                 subprocess.run(["curl", "-fsm10", "-o/dev/null", f"http://{address}/health_check.php"]).returncode

@@ -12,6 +12,7 @@ from tests.failures.commands import Run, describe_failures, incus, on, trivet
 from tests.grow.server import STEPS, Server
 from tests.labs import wait_until_healthy
 from trivet.changes.grow.plan import Step
+from trivet.containers.power import power_off
 
 pytestmark = pytest.mark.piece(number=2)
 
@@ -34,7 +35,7 @@ def test_an_abort_returns_to_one_node_although_a_new_one_is_off(server: Server) 
         assert "Number of Bricks: 1 x 3" in on(server.names[0], "gluster volume info")
         converge = subprocess.run(["trivet", "converge", server.env], capture_output=True, timeout=300)
         assert converge.returncode != 0
-        incus("stop", "--force", server.names[2])
+        power_off(server.names[2])
         trivet("grow", server.env, "--abort", "--yes")
 
     server.assert_serves(grow_and_abort)

@@ -8,11 +8,12 @@ import time
 
 import pytest
 
-from tests.failures.commands import Run, incus, on
+from tests.failures.commands import Run, on
 from tests.grow.server import STEPS, Server
 from tests.labs import wait_until_healthy
 from trivet.changes.grow.plan import Step
 from trivet.containers import instances
+from trivet.containers.power import power_off
 
 pytestmark = pytest.mark.piece(number=3)
 OFF_SECONDS = 20
@@ -34,7 +35,7 @@ def test_the_shop_serves_and_the_growth_is_finished(server: Server) -> None:
             if step is Step.VOTES:
                 on(name, FREEZE_BETWEEN_WEIGHT_CHANGES)
             time.sleep(4)
-            incus("stop", "--force", name)
+            power_off(name)
             time.sleep(OFF_SECONDS)
             served[step] = subprocess.run(health_page).returncode == 0
             instances.start(name)

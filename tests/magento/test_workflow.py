@@ -13,10 +13,11 @@ from pathlib import Path
 import pytest
 
 from tests.deploying import edit
-from tests.failures.commands import incus, on
+from tests.failures.commands import on
 from tests.magento.lab import DOMAIN, ShopLab, shop_lab, trivet
 from tests.push.clones import Clone
 from trivet.api import load_environment, measured
+from trivet.containers.power import power_off
 from trivet.operations.deploy import DEPLOY_TIMEOUT_SECONDS
 from trivet.operations.new_inventory import EnvironmentKind
 
@@ -89,7 +90,7 @@ def test_a_rollback_returns_to_the_previous_php(lab: ShopLab) -> None:
 
 def test_a_replaced_node_gets_the_php_and_extensions_of_the_release(lab: ShopLab) -> None:
     node = lab.state.nodes[0].name
-    incus("stop", "--force", node)
+    power_off(node)
     lab.change("node replace", "--node", node)
     assert_every_node_runs(lab, "8.2")
 

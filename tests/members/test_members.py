@@ -12,6 +12,7 @@ from tests.failures.commands import incus
 from tests.members.conftest import Site, until
 from trivet.branches.grid_hosts import INCUS_PORT
 from trivet.branches.images import DATABASE
+from trivet.containers.power import power_off
 
 BRANCHES = ("main", "near", "far")
 
@@ -95,7 +96,7 @@ def test_lost_machine_does_not_affect_the_others(site: Site) -> None:
     site.inside(lost, "echo kept >var/early")
     site.trivet("grid", "replicate")
     site.inside(lost, "echo gone >var/late")
-    incus("stop", "--force", home)
+    power_off(home)
     try:
         assert {name: site.page(name) for name in others} == pages
         began = time.monotonic()

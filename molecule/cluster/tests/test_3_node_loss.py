@@ -13,6 +13,7 @@ import urllib.request
 from testinfra.host import Host
 
 from tests.failures.commands import page_statuses, trivet_json
+from trivet.containers.power import power_off
 from trivet.machines.lab import LabState
 
 BACK_SECONDS = 180
@@ -47,7 +48,7 @@ def wait_until(done, seconds: float) -> bool:  # type: ignore[no-untyped-def]
 
 def test_shop_survives_a_lost_node_which_rejoins_by_ist(nodes: list[Host], lab: LabState) -> None:
     lost = lab.nodes[1]
-    subprocess.run(["incus", "stop", "--force", lost.name], check=True, timeout=60)
+    power_off(lost.name)
     try:
         assert wait_until(lambda: all(answers(address) for address in lab.gateways), 15)
         # Check all three addresses again after the failover.

@@ -3,13 +3,11 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any
 
-from trivet.containers import instances
+from trivet.containers import instances, power
 from trivet.containers.machine import POOL
 from trivet.containers.shell import run, succeeds
 from trivet.errors import GridError
@@ -17,8 +15,6 @@ from trivet.machines.lab import LabState, chaos_table
 from trivet.node.specs.host import HEAL_MEMORY_FILE
 from trivet.node.specs.service_spec import SettingValues
 
-INTERFACE = "eth0"
-POWER_SECONDS = 120.0
 RESCAN_SECONDS = 180
 STORAGE = Path("/var/lib/incus/storage-pools") / POOL
 """The btrfs file system that holds every lab node as a subvolume."""
@@ -56,10 +52,10 @@ class LabFaultInjector:
         _in_parallel(lambda node: self.on(node, RESET_HEAL_MEMORY), self.nodes)
 
     def port(self, node: str) -> str:
-        return str(self._network(node)["host_name"])
+        return str(power.interface(node)["host_name"])
 
     def hardware_address(self, node: str) -> str:
-        return str(self._network(node)["hwaddr"])
+        return str(power.interface(node)["hwaddr"])
 
     def memory_mib(self, node: str) -> int:
         return instances.list_instances()[node].memory_mib
@@ -79,28 +75,10 @@ class LabFaultInjector:
         run(["btrfs", "qgroup", "limit", limit, f"0/{subvolume_id}", str(STORAGE)])
 
     def power_off(self, nodes: Sequence[str]) -> None:
-        # The kernel closes the connections of a killed container. A machine without power tells its peers nothing.
-        self._set_links(nodes, "down")
-        _in_parallel(lambda node: instances.stop(node, force=True), nodes)
+        power.power_off(*nodes)
 
     def power_on(self, nodes: Sequence[str]) -> None:
-        # A node still runs if `power_off` was interrupted.
-        running = self._set_links(nodes, "up")
-        stopped = [node for node in nodes if node not in running]
-        _in_parallel(lambda node: run(["incus", "start", node], timeout=POWER_SECONDS), stopped)
-
-    def _set_links(self, nodes: Sequence[str], state: str) -> list[str]:
-        """Set the bridge ports of the running nodes up or down, and return those nodes."""
-        by_name = instances.list_instances()
-        ports = {node: self.port(node) for node in nodes if by_name[node].state == "Running"}
-        for port in ports.values():
-            self.host(["ip", "link", "set", port, state])
-        return list(ports)
-
-    def _network(self, node: str) -> dict[str, Any]:
-        state = json.loads(run(["incus", "query", f"/1.0/instances/{node}/state"]))
-        network: dict[str, Any] = state["network"][INTERFACE]
-        return network
+        power.power_on(*nodes)
 
 
 def _in_parallel(action: Callable[[str], object], nodes: Sequence[str]) -> None:

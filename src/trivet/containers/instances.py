@@ -178,7 +178,7 @@ def host_key(name: str) -> str:
 
 
 def stop(name: str, *, force: bool = False) -> None:
-    """Stop a node; ``force`` acts like a power cut.
+    """Stop a node; ``force`` kills its processes.
 
     Waits for a stop that is already in progress, which continues in the daemon even if its caller was killed.
     """
