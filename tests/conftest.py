@@ -12,7 +12,6 @@ from hypothesis import HealthCheck, settings
 
 settings.register_profile("trivet", derandomize=True, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("trivet")
-pytest.register_assert_rewrite("tests.magento.changes", "tests.magento.lab")
 
 # `nohup` and a shell's `&` make a program and its children ignore these signals.
 signal.signal(signal.SIGHUP, signal.SIG_DFL)

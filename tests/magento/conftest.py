@@ -16,6 +16,8 @@ from pathlib import Path
 
 import pytest
 
+pytest.register_assert_rewrite("tests.magento.changes", "tests.magento.lab")
+
 from tests.magento.changes import add_module, add_schema_change, count
 from tests.magento.lab import ShopLab, shop_lab, trivet
 from trivet.api import load_environment

@@ -8,9 +8,10 @@ from __future__ import annotations
 
 import argparse
 import csv
+import re
 import subprocess
 import sys
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import astuple, dataclass, fields
 from datetime import UTC, datetime
 from enum import IntEnum
@@ -32,9 +33,11 @@ NEVER_COVERED = (
     "tests/unit/*",
     "tools/pages/*",
     "tools/surface/*",
+    "tools/testing/*",
 )
 COVERED_BY_ALL = ("docs/examples/*", "molecule/shared/*", "tests/applications/*")
 TEST_FILES = "*/test_*.py"
+MODULE = re.compile(r"\b(tests(?:\.\w+)*)(?: import (\([^)]*|.*))?")
 
 
 @dataclass(frozen=True)
@@ -90,10 +93,34 @@ def changed_since(commit: str) -> list[str] | None:
     ]
 
 
+def mentioned_modules(file: Path) -> Iterator[Path]:
+    """Yield the modules of tests/ that a file imports or runs, and the scripts beside it that it names."""
+    text = file.read_text(encoding="utf-8")
+    for module, names in MODULE.findall(text):
+        path = Path(*module.split("."))
+        yield path.with_suffix(".py")
+        yield from (path / f"{name}.py" for name in re.findall(r"\w+", names))
+    yield from (file.with_name(name) for name in re.findall(r'"(\w+\.py)"', text))
+
+
+@cache
+def helpers_of(folder: str) -> set[Path]:
+    """Return the Python files that the tests in a directory use, directly or indirectly."""
+    found: set[Path] = set()
+    pending = [*Path(folder).rglob("*.py"), *Path("molecule/shared").rglob("*.py"), Path("tests/conftest.py")]
+    while pending:
+        if (file := pending.pop()) not in found and file.is_file():
+            found.add(file)
+            pending += mentioned_modules(file)
+    return found
+
+
 def covers(folder: str, path: str) -> bool:
-    """Return whether a file can affect the tests in a directory. Product code can; other tests cannot."""
+    """Return whether a file can affect the tests in a directory: product code can, and the helpers that they use."""
     if any(fnmatch(path, pattern) for pattern in (f"{folder}/*.py", *COVERED_BY_ALL)):
         return True
+    if fnmatch(path, "tests/*.py"):
+        return Path(path) in helpers_of(folder)
     return not any(fnmatch(path, pattern) for pattern in (TEST_FILES, *NEVER_COVERED))
 
 
