@@ -96,6 +96,7 @@ minor_changes:
     project check - ``--environment`` runs every check of a deploy. Settings without effect, PHP below 8.1, CosmicSting and SessionReaper
     get a warning.
   - init - ``--project`` chooses the versions that a project needs. It prompts for a backup repository, and sets ``trivet_noindex`` outside production.
+  - init - ``--build-search`` builds the package of OpenSearch, so a first converge needs no vendor key.
   - build - the Node.js version comes from ``.trivet.yaml``, ``.nvmrc`` or ``engines.node``. Extensions that ``composer.lock`` requires are installed.
   - magento - ``stores`` in ``.trivet.yaml`` selects a store by host name. With the built-in recipe, PHP-FPM preloads the most used classes.
   - php_fpm - ``php_fpm_newrelic_license`` and ``php_fpm_blackfire_server_token`` install that vendor's extension and daemon.

@@ -16,7 +16,6 @@ from trivet.changes.grow.plan import STEP_DESCRIPTIONS, Step
 from trivet.containers.power import power_off
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import LabState
-from trivet.machines.lab.search_packages import SEARCH_DIRECTORY
 from trivet.model import Environment
 from trivet.probe import ProbeReport
 
@@ -44,7 +43,7 @@ class Server:
     @property
     def init(self) -> list[str]:
         node = ["--node", self.lab.nodes[0].address, "--key", str(self.lab.ssh_key)]
-        return ["init", self.env, *node, "--domain", "shop.example", "--search-packages", str(SEARCH_DIRECTORY)]
+        return ["init", self.env, *node, "--domain", "shop.example", "--build-search"]
 
     @property
     def grow(self) -> list[str]:

@@ -49,6 +49,7 @@ if TYPE_CHECKING:
     from trivet.operations.push import receive_from_hook
     from trivet.operations.recover import SERVICES as RECOVERABLE_SERVICES
     from trivet.operations.runs import SHOWN_RUNS
+    from trivet.operations.search_package import build_search_package, search_build_directory
     from trivet.probe.arguments import resolve_mix
     from trivet.probe.workloads import CONTRACTS, get_workload
     from trivet.probe.workloads import DEFAULT as DEFAULT_CONTRACT
@@ -84,6 +85,7 @@ __all__ = [
     "allow_local_login",
     "amount",
     "blocked_port",
+    "build_search_package",
     "cells",
     "check_request",
     "describe_removed",
@@ -108,6 +110,7 @@ __all__ = [
     "resolve_mix",
     "route_cells",
     "run_owner",
+    "search_build_directory",
     "serve_auto_resume",
     "store_credentials",
     "validate_token",

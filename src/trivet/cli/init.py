@@ -15,7 +15,16 @@ import typer
 from rich.text import Text
 
 from trivet.api import create_inventory, inventory_settings
-from trivet.api._cli import NETWORK, VOLUME_GB, allow_local_login, blocked_port, relay_user, relay_variables
+from trivet.api._cli import (
+    NETWORK,
+    VOLUME_GB,
+    allow_local_login,
+    blocked_port,
+    build_search_package,
+    relay_user,
+    relay_variables,
+    search_build_directory,
+)
 from trivet.api.types import BackupStore, EnvironmentKind, InventoryRequest, ProvisionRequest, Shop
 from trivet.cli.arguments import Json, Yes
 from trivet.cli.output import Output
@@ -113,6 +122,9 @@ def init(
     one_server: Annotated[
         bool, typer.Option("--one-server", help="With --provider: start with one server, and grow later.")
     ] = False,
+    build_search: Annotated[
+        bool, typer.Option("--build-search", help="Build the search engine's package from Maven Central. Needs root.")
+    ] = False,
 ) -> None:
     """Create the inventory of a new environment.
 
@@ -121,7 +133,7 @@ def init(
 
     One server needs no gateway address, and can grow later. If it is this machine, root gets an SSH login to it.
 
-    Example: trivet init shop --project ~/project --node 10.0.0.11 --domain shop.example.com
+    Example: trivet init shop --project ~/project --build-search --node 10.0.0.11 --domain shop.example.com
 
     Example: trivet init shop --project ~/project --user admin --jump bastion.example.com
     --node 10.0.0.11 --node 10.0.0.12 --node 10.0.0.13
@@ -131,6 +143,11 @@ def init(
     interactive = sys.stdin.isatty() and not json
     if kind is EnvironmentKind.PRODUCTION:
         _reject_options({"--site-password": site_password}, "requires --kind staging or --kind integration")
+    if build_search:
+        _reject_options(
+            {"--search-packages": search_packages, "--search-key": search_key}, "cannot be used with --build-search"
+        )
+        search_packages = search_build_directory()
     # A command that needs no other answer may be part of a script, even on a terminal.
     has_questions = interactive and not (domain and (node or provider) and (search_packages or search_key))
     platform = inventory_settings(project, release=release)
@@ -152,6 +169,10 @@ def init(
         site_password=_read_site_password() if site_password and not interactive else "",
     )
 
+    def build_search_if_wanted() -> None:
+        if build_search and not plan:
+            build_search_package(from_options.variables, lambda text: output.event("progress", text=text))
+
     def complete_request() -> InventoryRequest:
         request = _prompt_shop_settings(
             from_options if provider else _prompt_machines(from_options, interactive),
@@ -166,7 +187,10 @@ def init(
             raise InputError("with --provider, the backup repository must be an S3 bucket or a REST server")
         if provider and (warning := blocked_port(provider, request.variables)):
             output.event("warning", text=f"warning: {warning}")
-        return _require_search_source(request, interactive) if provider and not plan else request
+        if provider and not plan:
+            build_search_if_wanted()
+            return _require_search_source(request, interactive)
+        return request
 
     if provider:
         own_machine_options = {
@@ -195,6 +219,7 @@ def init(
     request = complete_request()
     environment = create_inventory(folder, request, mail_password=_read_mail_password(interactive, request))
     has_local_login = request.is_direct and allow_local_login(environment)
+    build_search_if_wanted()
     files = sorted(str(path.relative_to(folder)) for path in folder.rglob("*") if path.is_file())
     if json:
         output.data({"environment": environment.label, "folder": str(folder.absolute()), "files": files})
@@ -206,6 +231,8 @@ def init(
         output.print(Text(f"chosen for {project}: {', '.join(f'{name}: {item}' for name, item in platform.items())}"))
     if kind is EnvironmentKind.PRODUCTION and not request.backup.variables:
         output.print("note: production has no backups until you configure a repository: docs/how-to/backups.md")
+    if not request.variables.keys() & {SEARCH_DIRECTORY, SEARCH_KEY}:
+        output.print("note: the converge needs a source for the search engine: docs/how-to/set-up.md#search-packages")
     output.print(f"next: trivet doctor {environment.label}")
 
 
@@ -243,7 +270,7 @@ def _prompt_shop_settings(
     domains = request.domains or _prompt_values(interactive, "--domain", 1, "Shop domain")
     search = request.variables
     if interactive and not search.keys() & {SEARCH_DIRECTORY, SEARCH_KEY}:
-        question = "Directory with the search engine package (empty: use the vendor's repository)"
+        question = "Directory with the search engine package (empty: the vendor's repository, which needs its key)"
         entered = typer.prompt(question, default="", show_default=False)
         search = {**search, **_search_source_variables(Path(entered) if entered else None)}
     if relay is None:
@@ -270,7 +297,9 @@ def _require_search_source(request: InventoryRequest, interactive: bool) -> Inve
         variables |= _search_source_variables(None, key, typer.prompt("Published fingerprint of that key"))
     source = variables.get(SEARCH_DIRECTORY) or variables.get(SEARCH_KEY)
     if not source or not Path(source).exists():
-        problem = f"{source} does not exist" if source else "--search-packages or --search-key is required"
+        problem = (
+            f"{source} does not exist" if source else "--build-search, --search-packages or --search-key is required"
+        )
         raise InputError(
             f"{problem}: Debian does not package the search engine", "see docs/how-to/set-up.md#search-packages"
         )

@@ -9,7 +9,8 @@ import typer
 import yaml
 
 from trivet.cli import init
-from trivet.errors import InputError
+from trivet.errors import GridError, InputError
+from trivet.operations import search_package
 from trivet.operations.new_inventory import inventory_files
 
 SHOP = "shop --domain shop.example --search-packages ."
@@ -25,7 +26,7 @@ def run(monkeypatch, tmp_path):
     """Return a function that runs the command, and returns its request, its settings and whether it set up a login."""
     monkeypatch.chdir(tmp_path)
 
-    def run(line, typed=None):
+    def run(line, typed=None, shop=SHOP):
         result = SimpleNamespace(has_login=False)
 
         def create(_folder, request, mail_password):
@@ -42,7 +43,7 @@ def run(monkeypatch, tmp_path):
         monkeypatch.setattr(init, "allow_local_login", allow)
         app = typer.Typer()
         app.command()(init.init)
-        app(f"{SHOP} {line}".split(), standalone_mode=False)
+        app(f"{shop} {line}".split(), standalone_mode=False)
         return result
 
     return run
@@ -82,3 +83,47 @@ def test_three_machines_are_followed_by_three_gateway_addresses(run):
 def test_missing_node_is_an_error_without_a_terminal(options, times, run):
     with pytest.raises(InputError, match=f"--node is required {times} in non-interactive mode"):
         run(options)
+
+
+WITHOUT_SEARCH = "shop --domain shop.example --node 10.0.0.11"
+
+
+@pytest.fixture
+def built(monkeypatch):
+    """The versions of the search package that were built, by root on Debian."""
+    versions = []
+    monkeypatch.setattr(search_package, "os", SimpleNamespace(geteuid=lambda: 0))
+    monkeypatch.setattr(search_package, "shutil", SimpleNamespace(which=lambda name: name))
+    monkeypatch.setattr(search_package, "ensure_search_package", lambda _progress, version: versions.append(version))
+    return versions
+
+
+@pytest.mark.parametrize(("release", "version"), [("bookworm", "2.19.4"), ("trixie", "3.8.0")])
+def test_build_search_builds_the_version_of_the_inventory(run, built, capsys, release, version):
+    result = run(f"--build-search --release {release}", shop=WITHOUT_SEARCH)
+    assert (built, result.settings[init.SEARCH_DIRECTORY]) == ([version], str(search_package.SEARCH_DIRECTORY))
+    assert "needs a source" not in capsys.readouterr().out
+
+
+def test_a_missing_search_source_is_noted(run, built, capsys):
+    run("", shop=WITHOUT_SEARCH)
+    assert not built and "note: the converge needs a source for the search engine" in capsys.readouterr().out
+
+
+def test_build_search_is_refused_with_another_source_or_without_root(run, built):
+    with pytest.raises(InputError, match="--search-packages cannot be used with --build-search"):
+        run("--node 10.0.0.11 --build-search")
+    search_package.os.geteuid = lambda: 1000
+    with pytest.raises(InputError, match="needs root"):
+        run("--build-search", shop=WITHOUT_SEARCH)
+    assert not built
+
+
+def test_a_failed_search_build_names_the_command_that_repeats_it(run, built, monkeypatch):
+    def fail(_progress, _version):
+        raise GridError("no route to host")
+
+    monkeypatch.setattr(search_package, "ensure_search_package", fail)
+    with pytest.raises(GridError, match="no route to host") as raised:
+        run("--build-search", shop=WITHOUT_SEARCH)
+    assert raised.value.next_command.endswith("packaging/search/build --engine opensearch --version 3.8.0")

@@ -16,11 +16,11 @@ from trivet.paths import collection_root
 # The Debian package that provides each build tool.
 BUILD_TOOLS = {"mvn": "maven", "javac": "default-jdk-headless", "dpkg-scanpackages": "dpkg-dev"}
 SEARCH_DIRECTORY = CACHE_DIRECTORY / "search"
+BUILD_SCRIPT = collection_root() / "packaging" / "search" / "build"
 
 
 def ensure_search_package(progress: Callable[[str], None], version: str) -> Path:
     """Return the path of an OpenSearch package in the local repository, building it if it is missing."""
-    script = collection_root() / "packaging" / "search" / "build"
     missing = [package for tool, package in BUILD_TOOLS.items() if shutil.which(tool) is None]
     if missing:
         progress("installing " + ", ".join(missing))
@@ -29,5 +29,5 @@ def ensure_search_package(progress: Callable[[str], None], version: str) -> Path
         run(["apt-get", "update", "-q"], timeout=300, environment=environment)
         with_services_off(lambda: run(command, timeout=900, environment=environment))
     progress(f"building the OpenSearch {version} package from Maven Central, unless it is cached")
-    command = [sys.executable, str(script), "--output", str(SEARCH_DIRECTORY), "--engine", "opensearch"]
+    command = [sys.executable, str(BUILD_SCRIPT), "--output", str(SEARCH_DIRECTORY), "--engine", "opensearch"]
     return Path(run([*command, "--version", version], timeout=1500).strip())
