@@ -111,6 +111,7 @@ bugfixes:
   - db load - ``--replace`` of a dump with ``use NAME;`` no longer empties the database. Truncated Adminer and Navicat dumps are refused.
   - backup - a new repository gets its first backup immediately. It could stay empty for hours while the status showed a backup in the old one.
   - backup - a slow query no longer fails a backup, and a locked repository no longer makes a good backup appear unreadable.
+  - backup - failed with "Too many open files" above about 1,000 tables, such as after the restore of a Magento database.
   - backup - a backup that began during an upload of binary logs could fail. It now retries, and reports restic's error instead of a broken pipe.
   - backup - ``status`` lists tables that are not InnoDB, because a backup of three nodes may lack their rows.
   - restore - rejects the binary logs of a member that restarted its transaction numbering, instead of silently missing changes.

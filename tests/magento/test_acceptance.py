@@ -180,6 +180,8 @@ def test_a_backup_is_verified_and_restored(lab: ShopLab, products: list[SamplePr
     lab.change("restore", "--backup", backup, "--database", lab.sql("SELECT DATABASE()")[0])
     assert [lab.request(f"/rest/V1/orders/{order}", headers=admin).status for order in (saved, later)] == [200, 404]
     place_order(lab, products[2].sku)
+    # The replaced database is kept, so the server now has more tables than a process may open by default.
+    trivet("backup", "verify", lab.name, lab.back_up())
 
 
 def test_a_dump_with_default_options_is_loaded(lab: ShopLab, products: list[SampleProduct], tmp_path: Path) -> None:

@@ -12,7 +12,6 @@ import asyncio
 import contextlib
 import json
 import os
-import resource
 import signal
 import sys
 import threading
@@ -22,6 +21,7 @@ from pathlib import Path
 from typing import TextIO
 
 from trivet.errors import TrivetError
+from trivet.node.common.limits import raise_open_file_limit
 from trivet.probe.arguments import parser, settings_from
 from trivet.probe.probe import Probe
 from trivet.probe.report import Json, ProbeReport
@@ -34,7 +34,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     try:
         options = parser().parse_args(arguments)
         settings = settings_from(options)
-        _raise_open_file_limit(settings.max_in_flight + settings.clients + SPARE_FILE_DESCRIPTORS)
+        raise_open_file_limit(settings.max_in_flight + settings.clients + SPARE_FILE_DESCRIPTORS)
         if options.events == "-":
             report = asyncio.run(_run(settings, sys.stdout, options.control))
         else:
@@ -91,14 +91,6 @@ def _read_commands(loop: asyncio.AbstractEventLoop, probe: Probe) -> None:
 def _call_in_loop(loop: asyncio.AbstractEventLoop, action: Callable[[], None]) -> None:
     with contextlib.suppress(RuntimeError):  # the event loop may already be closed
         loop.call_soon_threadsafe(action)
-
-
-def _raise_open_file_limit(limit: int) -> None:
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if hard != resource.RLIM_INFINITY:
-        limit = min(limit, hard)
-    if soft != resource.RLIM_INFINITY and soft < limit:
-        resource.setrlimit(resource.RLIMIT_NOFILE, (limit, hard))
 
 
 if __name__ == "__main__":

@@ -50,6 +50,7 @@ MEMORY_MIB = 2048
 UNPACK_SCRIPT = """
 rm -rf "$1"/*
 mbstream --extract --directory "$1"
+ulimit -n "$(ulimit -Hn)"
 mariadb-backup --prepare --target-dir="$1" 2>/tmp/prepare || { tail -n 3 /tmp/prepare >&2; exit 1; }
 """
 """Unpacks and prepares a database backup in a server's data directory."""

@@ -18,6 +18,7 @@ from pathlib import Path
 
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
+from trivet.node.common.limits import raise_open_file_limit
 from trivet.node.health.config import MARIADB_SOCKET, NodeConfig
 from trivet.node.health.external import NoAnswer, OperationDeadline
 from trivet.node.services.backup.catalogue import Database
@@ -140,6 +141,8 @@ def _copy(
 ) -> Database:
     work_directory = DIRECTORY.default / "target"
     work_directory.mkdir(parents=True, exist_ok=True, mode=0o700)
+    # mariadb-backup keeps the file of every table open.
+    raise_open_file_limit()
     with out_of_flow_control(config, owner), RowCounter(str(MARIADB_SOCKET)) as rows:
         with (
             subprocess.Popen(

@@ -18,6 +18,7 @@ from typing import IO
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
+from trivet.node.common.limits import raise_open_file_limit
 from trivet.node.services.backup.binlog_check import format_time
 from trivet.node.services.backup.rows import COUNT_QUERIES, client, lines, parse_counts
 
@@ -58,6 +59,7 @@ class RestoredServer:
     def prepare(self) -> None:
         """Make the data files consistent."""
         argv = ["mariadb-backup", "--prepare", f"--target-dir={self.data}", f"--use-memory={MEMORY_MIB}M"]
+        raise_open_file_limit()
         run_command(argv, PREPARE_SECONDS)
         for name in GALERA_FILES:
             (self.data / name).unlink(missing_ok=True)
