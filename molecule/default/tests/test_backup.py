@@ -219,3 +219,12 @@ def test_damaged_repository_fails_verification_and_a_new_one_passes(backups: Bac
         backups.create()
         assert api.verify_backup(backups.environment, "", print)[1].good
         assert "cannot be restored" not in backups.messages()
+
+
+def test_backs_up_more_tables_than_a_process_may_open_by_default(backups: Backups) -> None:
+    tables = "seq --format 'CREATE TABLE t%g (id INT PRIMARY KEY);' 1100"
+    backups.node.check_output(f"mariadb -e 'CREATE DATABASE many' && {tables} | mariadb many")
+    try:
+        assert backups.create().id in backups.ids()
+    finally:
+        backups.node.check_output("mariadb -e 'DROP DATABASE many'")
