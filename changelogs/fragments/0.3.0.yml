@@ -129,7 +129,7 @@ bugfixes:
   - node restart - needs no provider without ``--reboot``.
   - haproxy - if all web servers are too busy to pass their health checks, requests wait for up to 60 s instead of getting 503.
   - files - reading a file that another node had just replaced no longer fails. glusterd starts after the brick's disk is mounted.
-  - files - a node that loses power stalls the others for 2 s instead of 5 s. It applies to each mount from its next connection.
+  - files - a node that loses power stalls the others for under 3 s instead of over 5 s. It applies to each mount from its next connection.
   - files - mounts reconnect to a brick that was stopped after a restart of glusterd. They stayed on two copies until a remount.
   - agent - no longer interrupts a long InnoDB crash recovery, or kills the slow MariaDB of a single node.
   - redis - the session instance starts after a power failure. On a single node, the healer copies a corrupt log and truncates it.
