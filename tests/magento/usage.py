@@ -10,11 +10,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from tests.failures.commands import on
+from trivet.node.services.application.releases import RETAINED_RELEASES
 
 MEMORY, OPEN_FILES, DISK, INODES = "MiB of memory", "open files", "MiB on disk", "inodes"
 NOISE = {MEMORY: 48, OPEN_FILES: 40, DISK: 100, INODES: 1000}
 ALLOWED_GROWTH = 1.1
 """A value is level if it stays below the earlier one times this, plus the noise of its resource."""
+WARM_UP_ROUNDS = RETAINED_RELEASES
+"""Each round deploys once, and a node removes no release until it has this many inactive ones."""
 SAMPLES, SAMPLE_INTERVAL_SECONDS = 4, 10
 
 # Each line is a process. Files in the page cache are not counted, because the kernel reclaims them.
@@ -74,8 +77,8 @@ def history(series: Sequence[Usage], key: Key) -> str:
 
 
 def growing(series: Sequence[Usage]) -> Iterator[Key]:
-    """Yield what is higher in each of the last two measurements than in any of the first half."""
+    """Yield what is higher in each of the last two measurements than in any during the warm-up."""
     for key in sorted(series[-1]):
         values = [usage.get(key, 0) for usage in series]
-        if min(values[-2:]) > max(values[: len(values) // 2]) * ALLOWED_GROWTH + NOISE[key.resource]:
+        if min(values[-2:]) > max(values[:WARM_UP_ROUNDS]) * ALLOWED_GROWTH + NOISE[key.resource]:
             yield key
