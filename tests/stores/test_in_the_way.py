@@ -3,8 +3,10 @@
 
 from __future__ import annotations
 
+import fcntl
 import os
 import shutil
+import signal
 import subprocess
 import threading
 import time
@@ -86,22 +88,26 @@ def test_backs_up_and_restores_unusual_names(settings: Settings, shared: Path) -
 
 
 def test_files_that_vanish_meanwhile_are_no_failure(settings: Settings, shared: Path) -> None:
-    for number in range(6000):
+    for number in range(300):
         (shared / f"{number:05}").write_bytes(os.urandom(200))
     store = Repository(settings)
+    # restic lists the directory, and then waits to open its first file until this lease ends.
+    first = os.open(shared / "00000", os.O_RDONLY)
+    fcntl.fcntl(first, fcntl.F_SETSIG, signal.SIGURG)
+    fcntl.fcntl(first, fcntl.F_SETLEASE, fcntl.F_WRLCK)
 
     def vanish() -> None:
-        while not any((Path(settings.repository) / "locks").iterdir()):
-            time.sleep(0.002)
-        time.sleep(0.3)
-        for number in range(1000, 6000, 3):
+        while fcntl.fcntl(first, fcntl.F_GETLEASE) == fcntl.F_WRLCK:
+            time.sleep(0.01)
+        for number in range(100, 200):
             (shared / f"{number:05}").unlink()
+        os.close(first)
 
     remover = threading.Thread(target=vanish, daemon=True)
     remover.start()
     taken, unread = copy_files(node(shared), settings, store, TAGS)
     remover.join()
-    assert 4000 < taken.number < 6000
+    assert taken.number == 200
     assert unread == ()
 
 
