@@ -15,9 +15,10 @@ import pytest
 
 from tests.hetzner.api import TOKEN, Api, Fault
 from tests.unit.hetzner.shop import NODES, Shop
-from trivet.cli import provision
+from trivet.cli import init, provision
 from trivet.cli.main import app, report_errors
 from trivet.model import Environment
+from trivet.operations import search_package
 
 pytestmark = pytest.mark.slow
 
@@ -129,6 +130,24 @@ def test_rejects_bad_input_before_changing_anything(api: Api, trivet: Trivet, li
     code, said = trivet(line, piped=f"{token}\n")
     assert code == 2 and why in said
     assert api.changes() == [] and not Path("shop").exists()
+
+
+def test_builds_the_search_package_before_billing_starts(
+    api: Api, trivet: Trivet, converged: list[Environment], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    packages = tmp_path / "packages"
+
+    def build(_progress: object, _version: str) -> None:
+        assert api.changes() == []
+        packages.mkdir()
+
+    monkeypatch.setattr(init, "search_build_directory", lambda: packages)
+    monkeypatch.setattr(search_package, "ensure_search_package", build)
+    line = RENT.replace("--search-packages .", "--build-search")
+    assert trivet(f"{line} --plan", piped=TOKEN)[0] == 0 and not packages.exists()
+    code, output = trivet(f"{line} --yes", piped=TOKEN)
+    assert code == 0, output
+    assert converged[0].variables[init.SEARCH_DIRECTORY] == str(packages)
 
 
 def test_names_the_missing_extra() -> None:
