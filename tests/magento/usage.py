@@ -16,8 +16,9 @@ MEMORY, OPEN_FILES, DISK, INODES = "MiB of memory", "open files", "MiB on disk",
 NOISE = {MEMORY: 48, OPEN_FILES: 40, DISK: 100, INODES: 1000}
 ALLOWED_GROWTH = 1.1
 """A value is level if it stays below the earlier one times this, plus the noise of its resource."""
-WARM_UP_ROUNDS = RETAINED_RELEASES
-"""Each round deploys once, and a node removes no release until it has this many inactive ones."""
+RELEASE_DIRECTORIES = ("/srv/generated/", "/srv/glusterfs/", "/srv/releases/")
+RELEASE_WARM_UP_ROUNDS = RETAINED_RELEASES + 1
+"""Each round deploys once. These directories grow until the round in which the first release expires."""
 SAMPLES, SAMPLE_INTERVAL_SECONDS = 4, 10
 
 # Each line is a process. Files in the page cache are not counted, because the kernel reclaims them.
@@ -77,8 +78,9 @@ def history(series: Sequence[Usage], key: Key) -> str:
 
 
 def growing(series: Sequence[Usage]) -> Iterator[Key]:
-    """Yield what is higher in each of the last two measurements than in any during the warm-up."""
+    """Yield what is higher in each of the last two measurements than in any of the warm-up, usually the first half."""
     for key in sorted(series[-1]):
         values = [usage.get(key, 0) for usage in series]
-        if min(values[-2:]) > max(values[:WARM_UP_ROUNDS]) * ALLOWED_GROWTH + NOISE[key.resource]:
+        warm_up = RELEASE_WARM_UP_ROUNDS if key.user in RELEASE_DIRECTORIES else len(values) // 2
+        if min(values[-2:]) > max(values[:warm_up]) * ALLOWED_GROWTH + NOISE[key.resource]:
             yield key

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.magento.usage import MEMORY, Key, growing
+from tests.magento.usage import DISK, MEMORY, Key, growing
 
 KEY = Key("shop-1", "mariadb", MEMORY)
 
@@ -21,3 +21,9 @@ KEY = Key("shop-1", "mariadb", MEMORY)
 )
 def test_only_lasting_growth_is_reported(values, is_reported):
     assert list(growing([{KEY: value} if value else {} for value in values])) == [KEY] * is_reported
+
+
+@pytest.mark.parametrize(("last", "is_reported"), [([700, 700], False), ([900, 1000], True)])
+def test_releases_may_accumulate_until_the_first_expires(last, is_reported):
+    key = Key("shop-1", "/srv/generated/", DISK)
+    assert list(growing([{key: value} for value in (200, 300, 400, 500, 600, 700, *last)])) == [key] * is_reported
