@@ -81,6 +81,10 @@ def growing(series: Sequence[Usage]) -> Iterator[Key]:
     """Yield what is higher in each of the last two measurements than in any of the warm-up, usually the first half."""
     for key in sorted(series[-1]):
         values = [usage.get(key, 0) for usage in series]
-        warm_up = RELEASE_WARM_UP_ROUNDS if key.user in RELEASE_DIRECTORIES else len(values) // 2
-        if min(values[-2:]) > max(values[:warm_up]) * ALLOWED_GROWTH + NOISE[key.resource]:
+        if key.user in RELEASE_DIRECTORIES:
+            # ALLOWED_GROWTH would hide one more release.
+            limit: float = max(values[:RELEASE_WARM_UP_ROUNDS])
+        else:
+            limit = max(values[: len(values) // 2]) * ALLOWED_GROWTH
+        if min(values[-2:]) > limit + NOISE[key.resource]:
             yield key

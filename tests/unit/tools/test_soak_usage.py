@@ -23,7 +23,7 @@ def test_only_lasting_growth_is_reported(values, is_reported):
     assert list(growing([{KEY: value} if value else {} for value in values])) == [KEY] * is_reported
 
 
-@pytest.mark.parametrize(("last", "is_reported"), [([700, 700], False), ([900, 1000], True)])
+@pytest.mark.parametrize(("last", "is_reported"), [([734, 734], False), ([838, 942], True)])
 def test_releases_may_accumulate_until_the_first_expires(last, is_reported):
     key = Key("shop-1", "/srv/generated/", DISK)
-    assert list(growing([{key: value} for value in (200, 300, 400, 500, 600, 700, *last)])) == [key] * is_reported
+    assert list(growing([{key: value} for value in (214, 318, 422, 526, 630, 734, *last)])) == [key] * is_reported
