@@ -299,6 +299,7 @@ releases:
         the lab cannot run no longer count as passed.
       - test probe - ``--probe`` measures a change for up to a day. It stopped after
         an hour, without a message.
+      - test probe - an aborted run no longer reports its first order as verified.
       - test probe - the mix ``toolkit`` abandons carts. Without that, a shop looked
         faster.
       major_changes:

@@ -179,6 +179,8 @@ class Probe:
         self._state = "draining"
         await self._unless_hurried(self._wait_for_in_flight())
         self._cancel_in_flight()
+        # A cancelled checkout adds its key to the ledger as it ends, and the verifier needs that key.
+        await self._wait_for_in_flight()
         return ended
 
     async def _wait_for_in_flight(self) -> None:

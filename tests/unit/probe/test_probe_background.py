@@ -61,7 +61,7 @@ def test_start_mark_live_stop(tmp_path: Path) -> None:
     with shop_in_a_thread() as shop:
         probe = BackgroundProbe(settings(shop), tmp_path / "probe.jsonl")
         probe.start()
-        wait_until(lambda: probe.live().requests > 40)
+        wait_until(lambda: probe.live().requests > 40 and shop.orders)
         assert probe.live().p99_ms > 0
         probe.mark("during the change")
         shop.fault = lambda request: Fault(status=503)
@@ -113,7 +113,7 @@ def test_second_signal_skips_the_waiting(tmp_path: Path) -> None:
         slow = ProbeSettings(urls=(shop.url,), rate=50.0, duration=60.0, timeout=60.0)
         probe = BackgroundProbe(slow, tmp_path / "probe.jsonl")
         probe.start()
-        wait_until(lambda: probe.live().requests > 20)
+        wait_until(lambda: shop.orders)
         shop.fault = lambda request: Fault(delay=3.0)
         time.sleep(0.3)
         began = time.monotonic()

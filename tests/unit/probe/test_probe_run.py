@@ -415,6 +415,21 @@ def test_stop_waits_for_responses_and_hurry_does_not() -> None:
     assert not report.ok
 
 
+def test_abort_during_the_first_checkout_leaves_the_orders_unverified() -> None:
+    def abort_at_checkout(shop: ShopServer, probe: Probe) -> None:
+        def fault(request: Request) -> Fault | None:
+            if request.path != "/checkout":
+                return None
+            probe.hurry()
+            return Fault(delay=2.0)
+
+        shop.fault = fault
+
+    report, _ = run_probe(abort_at_checkout, duration=60.0, timeout=30.0)
+    assert report.orders.acknowledged == 0 < report.orders.unacknowledged
+    assert not report.orders.verified
+
+
 def test_lists_fifty_failures_and_counts_all() -> None:
     report, _ = run_probe(failing(Fault(status=500)))
     assert len(report.failures) == 50
