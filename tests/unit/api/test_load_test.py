@@ -161,6 +161,11 @@ def test_scale_out_report_has_the_probe_results(fails: bool) -> None:
     assert [type(event) for event in events] == [ProbeStarted, RunStarted, StepEnded, ProbeProgress, Reported]
 
 
+def test_probe_lasts_for_a_change_that_takes_a_day() -> None:
+    measure.measured(ENVIRONMENT, 25.0, lambda heard: scale_out(heard, fails=False), before=0)
+    assert FakeProbe.settings.duration >= 24 * 3600
+
+
 @pytest.mark.parametrize("fails", [False, True])
 def test_stops_the_probe_if_the_nodes_are_unreachable(fails: bool, monkeypatch: pytest.MonkeyPatch) -> None:
     reached = iter([True])
