@@ -29,6 +29,7 @@ class Timing:
 
     Attributes:
         before: load before the injection.
+        first_order: timeout for the first accepted order after that.
         after: load after the lab has recovered.
         stable: how long the lab must stay healthy to count as recovered.
         healthy: timeout for the lab to be healthy before a scenario.
@@ -42,6 +43,7 @@ class Timing:
     healthy: float = 180.0
     mended: float = 300.0
     poll: float = 0.5
+    first_order: float = 300.0
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,7 +11,7 @@ from trivet.errors import RemoteError
 from trivet.machines.remote import WebTunnels
 from trivet.model import Environment
 from trivet.probe import BackgroundProbe, ProbeReport, ProbeSettings
-from trivet.probe.workloads import DEFAULT
+from trivet.probe.workloads import DEFAULT, get_workload
 
 MAX_SECONDS = 1800.0
 MIN_IN_FLIGHT_LIMIT = 500
@@ -19,6 +19,8 @@ MIN_IN_FLIGHT_LIMIT = 500
 
 class Load(Protocol):
     """Client traffic that runs from :meth:`start` to :meth:`stop`."""
+
+    places_orders: bool
 
     def start(self) -> None:
         """Start the load in the phase ``before``."""
@@ -59,6 +61,7 @@ class ProbeLoad:
             max_in_flight=max(MIN_IN_FLIGHT_LIMIT, round(20 * rate)),
         )
         self._probe = BackgroundProbe(settings, events)
+        self.places_orders = get_workload(settings.contract).described.orders is not None
 
     def start(self) -> None:
         self._probe.start()

@@ -26,7 +26,7 @@ class ClientImpact:
         longest_gap: the longest time without a response from any address.
         other_gap: the longest gap on an address of a node that was not targeted.
         home_gap: the longest gap on the target node's address; None unless exactly one node was targeted.
-        order_gap: the longest time between two consecutive accepted orders.
+        order_gap: the longest time without an accepted order, up to the end of the load.
         orders_again: the time from reverting the fault to the first accepted order.
         orders_acknowledged: None if the workload places no orders. Order goals are then ignored.
         orders_lost: acknowledged orders that are missing on some node; None if a node could not be checked.
@@ -185,7 +185,7 @@ def measure_impact(
         longest_gap=report.longest_gap.seconds,
         other_gap=max(other_gaps, default=None),
         home_gap=target_gaps[0] if len(target_gaps) == 1 else None,
-        order_gap=_longest_interval(orders) if order_report else None,
+        order_gap=_longest_interval(orders, marks.get("during", 0.0), report.seconds) if order_report else None,
         orders_again=_time_to_first(orders, marks.get("undone")) if order_report else None,
         orders_acknowledged=order_report.acknowledged if order_report else None,
         orders_lost=order_report.missing if order_report and order_report.verified else None,
@@ -228,9 +228,10 @@ def _recovery_violations(scenario: Scenario, needs_operator: bool, problems: Seq
     return ()
 
 
-def _longest_interval(times: Sequence[float]) -> float:
-    ordered = sorted(times)
-    return round(max((later - earlier for earlier, later in pairwise(ordered)), default=0.0), 3)
+def _longest_interval(times: Sequence[float], start: float, end: float) -> float:
+    """Return the longest interval without any of ``times``. It begins at ``start`` if none of them is earlier."""
+    ordered = sorted([min([start, *times]), *times, end])
+    return round(max(later - earlier for earlier, later in pairwise(ordered)), 3)
 
 
 def _time_to_first(times: Sequence[float], since: float | None) -> float | None:

@@ -86,7 +86,7 @@ class ScenarioRun:
         """Run the scenario. The fault is reverted even after an exception.
 
         Raises:
-            ChaosHalted: the lab is unhealthy before the injection.
+            ChaosHalted: the lab is unhealthy, or accepts no order, before the injection.
         """
         dependencies = self._dependencies
         with dependencies.eyes() as observer:
@@ -111,6 +111,7 @@ class ScenarioRun:
     def _inject_and_measure(self, targets: Targets, observer: Observer, load: Load) -> ScenarioResult:
         clock, timing, scenario = self._dependencies.clock, self._dependencies.pace, self._scenario
         clock.sleep(timing.before)
+        self._wait_for_first_order(load)
         load.mark("during")
         injected = clock.time()
         self._listener(Injecting(scenario.name, targets.victims))
@@ -137,6 +138,18 @@ class ScenarioRun:
             still_unhealthy=still_unhealthy,
         )
         return replace(result, serving_again_seconds=serving_again(observer.health_samples(), injected, undone))
+
+    def _wait_for_first_order(self, load: Load) -> None:
+        """Wait until there is an order that the fault could lose. At a low rate, that takes many seconds."""
+        clock, timing = self._dependencies.clock, self._dependencies.pace
+        deadline = clock.time() + timing.first_order
+        while load.places_orders and not load.orders():
+            if clock.time() >= deadline:
+                raise ChaosHalted(
+                    f"{self._lab} accepted no order in {timing.first_order:g} s before {self._scenario.name}",
+                    f"trivet logs {self._lab} php",
+                )
+            clock.sleep(timing.poll)
 
     @contextmanager
     def _revert_on_error(self, targets: Targets) -> Iterator[None]:

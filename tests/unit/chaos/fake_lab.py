@@ -141,6 +141,8 @@ class FakeLoad:
     """A load without failures."""
 
     clock: FakeClock
+    first_order: int = 0
+    places_orders: bool = True
     began: float = 0.0
     marks: list[Mark] = field(default_factory=list)
     ended: list[bool] = field(default_factory=list)
@@ -157,7 +159,7 @@ class FakeLoad:
         return report(marks=tuple(self.marks))
 
     def orders(self) -> list[float]:
-        return [float(second) for second in range(int(self.clock.now - self.began))]
+        return [float(second) for second in range(self.first_order, int(self.clock.now - self.began))]
 
 
 def request_stats(requests: int = 100, **kinds: int) -> RequestStats:
@@ -202,6 +204,8 @@ class FakeLab:
     clock: FakeClock = field(default_factory=FakeClock)
     loads: list[FakeLoad] = field(default_factory=list)
     events: list[Event] = field(default_factory=list)
+    first_order: int = 0
+    places_orders: bool = True
     homecomings: list[int] = field(default_factory=list)
     """The number of loads started before each time the gateway addresses were moved home."""
 
@@ -223,7 +227,7 @@ class FakeLab:
         self.homecomings.append(len(self.loads))
 
     def _load(self, _name: str) -> FakeLoad:
-        self.loads.append(FakeLoad(self.clock))
+        self.loads.append(FakeLoad(self.clock, self.first_order, self.places_orders))
         return self.loads[-1]
 
     def after(self, seconds: float, broken: bool) -> None:

@@ -174,11 +174,20 @@ def test_a_service_that_runs_does_not_necessarily_serve() -> None:
     assert serving_services({"n1": starting}) == {"database", "files"}
 
 
-def test_order_gap_is_measured_between_accepted_orders() -> None:
-    customers = measure_impact(report(), URLS, ("lab-1",), [30.5, 1.0, 2.0, 30.0])
-    assert customers.order_gap == 28.0
-    assert goal_violations(Goal(order_gap=20), customers) == ("longest time without an order 28.0 s instead of 20 s",)
-    assert measure_impact(report(), URLS, ("lab-1",), [1.0]).order_gap == 0.0
+@pytest.mark.parametrize(
+    ("orders", "gap"),
+    [
+        pytest.param([30.5, 1.0, 2.0, 30.0, 55.0], 28.0, id="between two orders"),
+        pytest.param([1.0, 2.0], 58.0, id="orders never resume"),
+        pytest.param([55.0, 56.0], 45.0, id="no order before the fault"),
+        pytest.param([], 50.0, id="no order at all"),
+    ],
+)
+def test_order_gap_of_a_minute_with_a_fault_at_ten_seconds(orders: list[float], gap: float) -> None:
+    customers = measure_impact(report(), URLS, ("lab-1",), orders)
+    assert customers.order_gap == gap
+    missed = f"longest time without an order {gap} s instead of 20 s"
+    assert goal_violations(Goal(order_gap=20), customers) == (missed,)
 
 
 def test_unverified_orders_miss_the_goal() -> None:
@@ -236,7 +245,7 @@ def test_formats_the_markdown_table() -> None:
     text = markdown(sample_results())
     lines = text.splitlines()
     assert lines[2] == (
-        "| kill-x | 1.0 s (haproxy) | 6.0 s | 0 | 0 | 0.10 s | 0.20 s | 0.20 s | 0.00 s | – | 0 of 300 | no | met |"
+        "| kill-x | 1.0 s (haproxy) | 6.0 s | 0 | 0 | 0.10 s | 0.20 s | 0.20 s | 50.00 s | – | 0 of 300 | no | met |"
     )
     assert "never" in lines[3] and "missed: not healthy within 60 s" in lines[3] and "| yes |" in lines[3]
     assert "skipped: one clock" in lines[4]

@@ -49,6 +49,26 @@ def test_reverts_the_fault_after_its_duration(world: FakeLab) -> None:
     assert format_event(world.events[1]) == f"  injecting the fault on {', '.join(NODES)}"
 
 
+def test_fault_waits_for_the_first_order(world: FakeLab) -> None:
+    world.first_order = 19
+    run(world, STOP)
+    assert 19 < world.loads[0].marks[1].at < 21
+
+
+def test_injects_nothing_if_the_shop_accepts_no_order(world: FakeLab) -> None:
+    world.first_order = 1000
+    with pytest.raises(ChaosHalted, match="lab accepted no order in 300 s before stop-x"):
+        run(world, STOP)
+    assert world.ground.done == []
+    assert world.loads[0].ended == [True]
+
+
+def test_workload_without_orders_does_not_wait_for_one(world: FakeLab) -> None:
+    world.first_order, world.places_orders = 1000, False
+    run(world, STOP)
+    assert world.loads[0].marks[1].at == 8
+
+
 def test_automatic_recovery_counts_from_the_injection(world: FakeLab) -> None:
     def inject(ground: FaultInjector, aim: Targets) -> None:
         break_lab(ground, aim)
