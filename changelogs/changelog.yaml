@@ -232,6 +232,8 @@ releases:
       bugfixes:
       - agent - no longer interrupts a long InnoDB crash recovery, or kills the slow
         MariaDB of a single node.
+      - agent - waiting for the repair of another node no longer uses up the attempts.
+        After a partition, the last RabbitMQ broker was restarted minutes late.
       - backup - ``status`` lists tables that are not InnoDB, because a backup of
         three nodes may lack their rows.
       - backup - a backup that began during an upload of binary logs could fail. It

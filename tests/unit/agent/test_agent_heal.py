@@ -243,7 +243,7 @@ def test_lease_voted_only_by_peers_blocks_a_repair(world: FakeCluster) -> None:
         VoteFile(world.places(name).lease).acquire("rotation-1", "upscale", 60.0)
     world.rounds(3)
     assert world.acts == []
-    assert "repair failed" in world.events("n2")
+    assert "repair deferred" in world.events("n2")
 
 
 def test_repairs_a_node_during_a_backup(world: FakeCluster) -> None:
@@ -321,12 +321,37 @@ def test_two_nodes_do_not_restart_the_same_service_at_once(world: FakeCluster) -
     assert world.most_at_once == 1
 
 
+def test_waiting_for_the_repair_of_a_peer_costs_no_attempt(world: FakeCluster) -> None:
+    world.cluster = views.hung(world.cluster, "n3", "search")
+    votes = [VoteFile(world.places(name).lease) for name in ("n1", "n2")]
+    for vote in votes:
+        vote.acquire("agent@n1", "repair of rabbitmq-server", 60.0, LeaseMode.REPAIR)
+    world.rounds(12)
+    assert world.acts == []
+    assert "repair deferred" in world.events("n3")
+    assert [incident.attempts for incident in heal.load_incidents(world.places("n3").memory).values()] == [0]
+    for vote in votes:
+        vote.release("agent@n1")
+    world.rounds(12)
+    assert [node for node, _ in world.acts] == ["n3"]
+
+
+def test_lease_without_a_majority_costs_an_attempt(world: FakeCluster) -> None:
+    """Otherwise the healer would never give up, and send no alert about that."""
+    world.cluster = views.hung(world.cluster, "n3", "search")
+    for name in ("n1", "n2"):
+        FlagFiles(world.places(name).pause).set("agent", "alice", 60.0)
+    world.rounds(12)
+    assert world.acts == []
+    assert world.events("n3").count("repair failed") == 1
+
+
 def test_lease_taken_after_the_check_blocks_the_repair(world: FakeCluster) -> None:
     world.cluster = views.stopped(world.cluster, "n2", "nginx")
     VoteFile(world.places("n2").lease).acquire("rotation-1", "upscale", 60.0)
     world.rounds(3)
     assert world.acts == []
-    assert "repair failed" in world.events("n2")
+    assert "repair deferred" in world.events("n2")
 
 
 def test_rollout_with_a_majority_denies_the_healer_the_lease(world: FakeCluster) -> None:

@@ -42,6 +42,7 @@ from trivet.node.agent.repair import (
     decide,
     memory_from_dict,
     memory_to_dict,
+    without_attempt,
 )
 from trivet.node.agent.systemd import notify, watchdog_seconds
 from trivet.node.common.arguments import Config, Response, Subparsers, add_command
@@ -88,6 +89,10 @@ ROUTINE_COLLECTORS: Collectors = {
 """The same collectors without the GlusterFS heal report."""
 
 log = logging.getLogger(__name__)
+
+
+class RepairDeferred(AgentError):
+    """A repair did not start, because of a pause or another owner's lease."""
 
 
 @dataclass(frozen=True)
@@ -345,7 +350,7 @@ class Healer:
 
     def _refuse_when_paused(self) -> None:
         if flag := self._pauses.get(PAUSE_FLAG):
-            raise AgentError(f"{self._config.name} is paused by {flag.owner}")
+            raise RepairDeferred(f"{self._config.name} is paused by {flag.owner}")
 
     def _run_actions(self, actions: tuple[Action, ...]) -> None:
         for action in actions:
@@ -353,6 +358,10 @@ class Healer:
             started = time.monotonic()
             try:
                 kind, text = "repaired", self._perform(action)
+            except RepairDeferred as error:
+                kind, text = "repair deferred", str(error)
+                self._memory = without_attempt(self._memory, action)
+                save_incidents(self._memory_file, self._memory)
             except (RuntimeError, OSError, ValueError) as error:
                 kind, text = "repair failed", str(error)
             self._record(kind, **details, text=text, seconds=round(time.monotonic() - started, 1))
@@ -372,14 +381,19 @@ class Healer:
             return actions.perform(remedy, self._config, self._data)
 
     def _refuse_while_leased(self) -> None:
-        """Raise ``AgentError`` if any responding member has voted for a lease that blocks repairs."""
+        """Raise ``RepairDeferred`` if any responding member has voted for a lease that blocks repairs."""
+        for vote in self._votes():
+            if blocks_repairs(str(vote["owner"]), vote.get("mode")):
+                raise RepairDeferred(f"{vote['owner']} holds the lease for: {vote['purpose']}")
+
+    def _votes(self) -> list[Response]:
+        """Return the votes that the responding members have given."""
         calls = {
             f"{self._config.name} requests the vote of {peer.name}": partial(self._channel.ask, peer, "given vote")
             for peer in self._peers
         }
-        for vote in (self._vote.vote(), *run_parallel(calls, PEER_SECONDS).values()):
-            if isinstance(vote, dict) and blocks_repairs(str(vote["owner"]), vote.get("mode")):
-                raise AgentError(f"{vote['owner']} holds the lease for: {vote['purpose']}")
+        responses = (self._vote.vote(), *run_parallel(calls, PEER_SECONDS).values())
+        return [vote for vote in responses if isinstance(vote, dict)]
 
     def _confirm_election(self, position: str) -> None:
         """Repeat the election under the lease. Raise ``AgentError`` unless this node still wins at ``position``."""
@@ -393,7 +407,12 @@ class Healer:
 
     @contextmanager
     def _lease(self, purpose: str, seconds: float) -> Iterator[None]:
-        """Hold the votes of a majority of the members. Raise ``AgentError`` if too few are granted."""
+        """Hold the votes of a majority of the members.
+
+        Raises:
+            RepairDeferred: too few are granted, and another owner has a vote.
+            AgentError: too few are granted for another reason, such as unreachable members.
+        """
         owner = f"{AGENT_OWNER}{self._config.name}"
         errors = []
         votes = 0
@@ -408,7 +427,8 @@ class Healer:
                 except RuntimeError as error:
                     errors.append(str(error))
             if votes * 2 <= len(self._config.members):
-                raise AgentError(f"cannot acquire the lease: {'; '.join(errors)}")
+                is_taken = any(vote["owner"] != owner for vote in self._votes())
+                raise (RepairDeferred if is_taken else AgentError)(f"cannot acquire the lease: {'; '.join(errors)}")
             yield
         finally:
             self._vote.release(owner)

@@ -185,6 +185,15 @@ def _attempt(draft: _Draft, incident: Incident, kind: str) -> Incident:
     return replace(incident, attempts=action.attempt, last_attempt=draft.now, last_kind=kind)
 
 
+def without_attempt(memory: Memory, action: Action) -> Memory:
+    """Take back an attempt that did not start, and its backoff delay.
+
+    The symptom must persist for all its checks again, because the other owner's work may resolve it.
+    """
+    key = action.symptom.key
+    return {**memory, key: replace(memory[key], looks=0, attempts=action.attempt - 1, last_attempt=None)}
+
+
 def _is_retry_due(draft: _Draft, incident: Incident, kind: str) -> bool:
     """Return whether the backoff delay has passed. A different action, as the next step, needs no delay."""
     if incident.last_attempt is None or (kind != incident.last_kind and incident.attempts < draft.policy.attempts):
