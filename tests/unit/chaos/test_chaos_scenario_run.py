@@ -121,6 +121,7 @@ KILLED = "Finished with result: signal\nMain processes terminated with: code=kil
         ("disk-full-writer", "200+0 records in\n200+0 records out\n", False),
         ("disk-full-reader", "dd: failed to open: Permission denied\n", False),
         ("memory-exhausted", KILLED, True),
+        ("memory-exhausted", KILLED.replace("KILL", "ALRM"), True),
         ("memory-exhausted", "Finished with result: success\n", False),
         ("memory-exhausted", "Finished with result: timeout\n... code=killed/status=TERM\n", False),
         ("memory-exhausted", "Failed to start transient service unit: Unit exists\n", False),

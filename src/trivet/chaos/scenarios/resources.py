@@ -25,7 +25,7 @@ MEMORY_UNIT = "trivet-chaos-memory"
 MEMORY_UNIT_SECONDS = 60
 DISK_FULL_MARKERS = ("Disk quota exceeded", "No space left on device")
 KILLED_MARKERS = ("result: oom-kill", "result: signal", "code=killed/status=KILL")
-"""systemd-run output that indicates a kill by the kernel, as opposed to a normal exit or a timeout."""
+"""systemd-run output that indicates a kill by the kernel, for lack of memory or by the timer."""
 
 CLOCK_SKIP_REASON = (
     "containers share the host's clock: time namespaces cover CLOCK_MONOTONIC and CLOCK_BOOTTIME but not "
@@ -51,7 +51,7 @@ def scenarios() -> Iterator[Scenario]:
     yield Scenario(
         "memory-exhausted",
         GROUP,
-        f"exhaust the memory of {Where.READER} until the kernel kills the largest process",
+        f"exhaust the memory of {Where.READER} until the kernel kills a process, or for {MEMORY_UNIT_SECONDS} s",
         Where.READER,
         _exhaust_memory,
         _free_memory,
@@ -96,12 +96,12 @@ def _free_disk(injector: FaultInjector, targets: Targets) -> None:
 
 def _exhaust_memory(injector: FaultInjector, targets: Targets) -> None:
     allocation_mib = 2 * injector.memory_mib(targets.victim)
-    program = f"blocks = [b'x' * 2**24 for _ in range({allocation_mib // 16})]"
-    command = (
-        f"systemd-run --collect --wait --unit={MEMORY_UNIT} --property=RuntimeMaxSec={MEMORY_UNIT_SECONDS} "
-        f'python3 -c "{program}" 2>&1; true'
+    # The node may thrash instead of killing the process. systemd then stalls too, so the timeout is a kernel timer.
+    program = (
+        f"import signal; signal.alarm({MEMORY_UNIT_SECONDS}); "
+        f"blocks = [b'x' * 2**24 for _ in range({allocation_mib // 16})]"
     )
-    # The kernel may kill other processes first, but eventually kills this one.
+    command = f'systemd-run --collect --wait --unit={MEMORY_UNIT} python3 -c "{program}" 2>&1; true'
     output = injector.on(targets.victim, command, seconds=2 * MEMORY_UNIT_SECONDS)
     if not any(marker in output for marker in KILLED_MARKERS):
         raise NotBroken(f"allocating {allocation_mib} MiB did not exhaust the memory of {targets.victim}: {output}")
