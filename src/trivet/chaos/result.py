@@ -71,7 +71,7 @@ class ScenarioResult:
         alone: the lab recovered without the fault being reverted. If so, ``recovered_after`` counts from the
             injection, otherwise from the revert.
         human_needed: reverting the fault was not enough, and a manual repair was applied.
-        said: the problems reported at the timeout, with their suggested commands.
+        said: the last problems reported before the timeout, with their suggested commands.
         left: the lab was still unhealthy after the manual repair.
         missed: the ways in which the goal was missed.
         serving_again_seconds: see :func:`trivet.chaos.timeline.serving_again`.

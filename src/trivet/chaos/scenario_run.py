@@ -209,8 +209,8 @@ def revert_fault(scenario: Scenario, targets: Targets, dependencies: Dependencie
 
 
 def latest_problems(observer: Observer) -> tuple[str, ...]:
-    samples = observer.health_samples()
-    return samples[-1].words if samples else ()
+    """Return the problems of the latest failed health check. If the lab flaps, that may not be the latest check."""
+    return next((sample.words for sample in reversed(observer.health_samples()) if not sample.healthy), ())
 
 
 def summarize_problems(problems: Sequence[str]) -> str:

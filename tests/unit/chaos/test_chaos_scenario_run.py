@@ -89,6 +89,17 @@ def test_timeout_triggers_a_manual_repair_and_records_the_problems(world: FakeLa
     assert world.ground.done == ["inject", "heal"]
 
 
+def test_records_the_problems_of_a_lab_that_is_healthy_only_briefly(world: FakeLab) -> None:
+    def flap(ground: FaultInjector, aim: Targets) -> None:
+        break_lab(ground, aim)
+        for seconds in range(5, 60, 5):
+            world.after(seconds, broken=seconds % 10 == 0)
+
+    (row,) = run(world, replace(KILL, inject=flap))
+    assert row.missed == ("not healthy within 60 s",)
+    assert row.said == (SICK,)
+
+
 def test_expected_manual_repair_meets_the_goal(world: FakeLab) -> None:
     (row,) = run(
         world, Scenario("split", "data", "a file", Where.ALL, break_lab, mend=repair_lab, limit=30, human=True)
