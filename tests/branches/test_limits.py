@@ -13,6 +13,10 @@ from trivet.branches.state import BranchEnvironment
 
 REQUESTS = 60
 MAX_SLOWDOWN = 2.0
+SCHEDULING_SECONDS = 0.01
+"""On a busy core, each process that a request passes through may wait for the end of another's time slice."""
+BUSY_LOOP = "while :; do :; done"
+LOOPS_PER_CORE = 6
 
 
 def latency(grid: Grid, branch: str) -> float:
@@ -23,6 +27,12 @@ def latency(grid: Grid, branch: str) -> float:
         assert grid.page(branch, "/health_check.php")[0] == 200
         seconds.append(time.monotonic() - began)
     return statistics.median(seconds)
+
+
+def cpu_percent(grid: Grid, branch: str) -> float:
+    """Return the percentage of a core that one busy process gets in an environment."""
+    timed = f'TIMEFORMAT=%P; time timeout 3 sh -c "{BUSY_LOOP}"; true'
+    return float(grid.ask(branch, "app", f"bash -c '{timed}' 2>&1"))
 
 
 def test_full_disk_is_contained(grid: Grid, main: BranchEnvironment, feature: BranchEnvironment) -> None:
@@ -43,15 +53,20 @@ def test_cpu_load_does_not_slow_down_other_environments(
     grid: Grid, main: BranchEnvironment, feature: BranchEnvironment
 ) -> None:
     before = latency(grid, "main")
-    burn = "timeout 60 bash -c 'for n in 1 2 3 4 5 6 7 8; do while :; do :; done & done; wait'"
+    loops = LOOPS_PER_CORE * int(grid.ask(feature.branch, "app", "nproc"))
+    burn = f"timeout 60 bash -c 'for n in $(seq {loops}); do {BUSY_LOOP} & done; wait'"
     burning = threading.Thread(target=grid.tried, args=(feature.branch, "app", burn), kwargs={"seconds": 90})
     burning.start()
     try:
-        time.sleep(1)
+        grid.ask(feature.branch, "app", f"timeout 20 sh -c 'until [ $(pgrep -cx bash) -gt {loops} ]; do sleep 1; done'")
         beside = latency(grid, "main")
+        same, other = cpu_percent(grid, feature.branch), cpu_percent(grid, "main")
     finally:
         grid.ask(feature.branch, "app", "pkill -x bash || true")
         burning.join(timeout=90)
-    after = latency(grid, "main")
-    print(f"a page takes {before * 1000:.0f} ms, {beside * 1000:.0f} ms beside eight busy loops, {after * 1000:.0f} ms")
-    assert beside <= MAX_SLOWDOWN * max(before, after)
+    idle = max(before, latency(grid, "main"))
+    print(f"a page takes {idle * 1000:.0f} ms, and {beside * 1000:.0f} ms beside {loops} busy loops")
+    print(f"a process gets {same:.0f} % of a core in the busy environment, and {other:.0f} % in another")
+    assert same < 100 / LOOPS_PER_CORE * 1.5, "the loops did not use every core"
+    assert other > 2 * same
+    assert beside <= MAX_SLOWDOWN * idle + SCHEDULING_SECONDS
