@@ -299,6 +299,7 @@ releases:
         made the reported gaps too short.
       - test chaos - a fault waits for the first order. The order gap omitted an outage
         before the first order or after the last.
+      - test chaos - the PHP-FPM scenarios work on a lab with a deployed release.
       - test chaos - ``memory-exhausted`` ends after 60 s even if the node thrashes.
       - test chaos - the ``disk-full`` scenarios keep the disk full. Scenarios that
         the lab cannot run no longer count as passed.

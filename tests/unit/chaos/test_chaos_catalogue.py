@@ -18,6 +18,7 @@ from trivet.chaos.scenario_run import select_targets
 from trivet.chaos.scenarios import catalogue, select_scenarios
 from trivet.chaos.scenarios.network import rules_between, ruleset
 from trivet.errors import ChaosHalted, InputError
+from trivet.node.specs.application import INSTANCES
 
 SERVICES = [
     "nginx",
@@ -152,6 +153,20 @@ def test_targeted_units_are_installed_by_roles() -> None:
         assert any(f"'{unit}.service'" in line for line in ground.done), unit
         texts = (path.read_text(encoding="utf-8") for path in (roles / role).rglob("*.yml"))
         assert any(unit in text for text in texts), unit
+
+
+@pytest.mark.parametrize(
+    ("instance", "unit"), [(None, "php8.4-fpm.service"), ("store-1a-2b", "trivet-app@store-1a-2b.service")]
+)
+def test_php_faults_target_the_unit_that_serves(tmp_path: Path, instance: str | None, unit: str) -> None:
+    if instance:
+        (tmp_path / "current").symlink_to(instance)
+    ground = FakeInjector(FakeClock())
+    by_name("stop-php-fpm").inject(ground, Targets(("lab-1",), ()))
+    script = ground.done[0].partition(": ")[2].replace(str(INSTANCES.default), str(tmp_path))
+    systemctl = 'systemctl() { case $1 in list-unit-files) echo php8.4-fpm.service enabled;; *) echo "$*";; esac; }'
+    result = subprocess.run(["sh", "-c", f"{systemctl}\n{script}"], capture_output=True, text=True, check=True)
+    assert result.stdout == f"stop {unit}\n"
 
 
 def test_freezing_glusterd_does_not_freeze_its_bricks() -> None:

@@ -28,6 +28,7 @@ class Daemon:
         whole: freeze all of the unit's processes instead of only the main one.
         limit: seconds allowed for the lab to become healthy again.
         optional: whether a lab may lack this service.
+        preferred_unit: a shell command that prints a unit to use instead of ``units``, or nothing.
     """
 
     name: str
@@ -38,6 +39,7 @@ class Daemon:
     whole: bool = True
     limit: float = 120.0
     optional: bool = False
+    preferred_unit: str = ":"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

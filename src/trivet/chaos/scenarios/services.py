@@ -63,7 +63,7 @@ def _skip_if_absent(daemon: Daemon) -> Callable[[FaultInjector], str | None]:
 def _unit_action(daemon: Daemon, command: str) -> Act:
     """Return an action that runs a command with ``$unit`` set to the service's unit."""
     script = (
-        f"unit=$({_list_units(daemon)} | sed -n '1s/ .*//p')\n"
+        f"unit=$({{ {daemon.preferred_unit}; {_list_units(daemon)}; }} | sed -n '1{{s/ .*//;p}}')\n"
         f'[ -n "$unit" ] || {{ echo "no unit {daemon.units}" >&2; exit 3; }}\n'
         f"{command}"
     )
