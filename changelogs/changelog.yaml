@@ -295,6 +295,8 @@ releases:
         It printed nothing until it ended.
       - sync - imports Magento's configuration into the target. A failed ``environment
         sync`` keeps the branch's data.
+      - tables - cells wrap in a narrow terminal, instead of being truncated. The
+        summary of ``test chaos`` has fewer columns.
       - test chaos - a node that loses power no longer closes its connections, which
         made the reported gaps too short.
       - test chaos - a fault waits for the first order. The order gap omitted an outage

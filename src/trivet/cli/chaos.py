@@ -35,6 +35,8 @@ from trivet.cli.probe import ProbeWorkload
 from trivet.cli.progress import event_listener
 from trivet.errors import ChaosStopped
 
+SUMMARY_COLUMNS = ("scenario", "recovered after", "longest gap", "orders lost", "goal")
+
 
 def chaos(
     lab: Annotated[str, typer.Argument(metavar="LAB", help="Lab name. Other environments are refused.")],
@@ -143,11 +145,12 @@ def format_event(event: Event) -> str:
 
 
 def results_table(rows: Sequence[ScenarioResult]) -> Table:
-    """Return the results with the columns of the Markdown table. Missed goals are red."""
+    """Return the results with the columns that fit a terminal. Missed goals are red."""
     executed = [row for row in rows if not row.skipped]
     title = f"{sum(row.ok for row in executed)} of {len(executed)} met their goal"
     skipped = len(rows) - len(executed)
-    table = Table(*COLUMNS, title=f"{title}; {skipped} not applicable to this lab" if skipped else title)
+    table = Table(*SUMMARY_COLUMNS, title=f"{title}; {skipped} not applicable to this lab" if skipped else title)
     for row in rows:
-        table.add_row(*(Text(cell) for cell in cells(row)), style=None if row.ok else "red")
+        values = dict(zip(COLUMNS, cells(row), strict=True))
+        table.add_row(*(Text(values[name]) for name in SUMMARY_COLUMNS), style=None if row.ok else "red")
     return table

@@ -31,7 +31,7 @@ def changes(env: DefaultEnv, json: Json = False) -> None:
 
 def _format_report(report: IntegrityReport, env: str) -> Parts:
     if report.changes:
-        columns = (Column("ID", no_wrap=True), Column("noticed (UTC)", no_wrap=True), Column("change", overflow="fold"))
+        columns = (Column("ID", no_wrap=True), Column("noticed (UTC)", no_wrap=True), "change")
         rows = ((item.id, format_journal_time(item.at), item.description) for item in report.changes)
         yield table_of(columns, rows, box=None)
         yield f"After you have reviewed a change: trivet guard accept {env} ID"

@@ -74,10 +74,7 @@ def _format_traffic(traffic: GuardTraffic) -> Parts:
     tables = {"client": traffic.clients, "user agent": traffic.agents, "path": traffic.paths, "rule": traffic.rules}
     for title, counts in tables.items():
         if counts:
-            columns = (
-                *(Column(name, justify="right") for name in ("requests", "refused")),
-                Column(title, overflow="fold"),
-            )
+            columns = (Column("requests", justify="right"), Column("refused", justify="right"), title)
             yield ""
             yield table_of(
                 columns, ((f"{item.requests:,}", f"{item.refused:,}", item.name) for item in counts), box=None

@@ -7,7 +7,7 @@ import time
 from typing import Annotated
 
 import typer
-from rich.table import Column, Table
+from rich.table import Table
 from rich.text import Text
 
 from trivet.api import Environment
@@ -75,7 +75,7 @@ def events(
 
 
 def _format_timeline(timeline: Timeline) -> Parts:
-    table = Table("time (UTC)", "node", "event", Column("", overflow="fold"))
+    table = Table("time (UTC)", "node", "event", "")
     for event in timeline.events:
         text = str(event["text"])
         if "journal" in event:

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from typing import Annotated
 
 import typer
-from rich.table import Column, Table
+from rich.table import Table
 from rich.text import Text
 
 from trivet.api import Environment, run_exclusively
@@ -98,9 +98,7 @@ def show_cleaned(output: Output, cleaned: Cleaned) -> None:
 
 
 def _flags_table(title: str, flags: Iterable[StaleFlag]) -> Table:
-    # Never truncate the owner: it is the value for --owner.
-    folded = (Column(name, overflow="fold") for name in ("flag", "owner"))
-    table = Table("node", *folded, "since", "expires", "in use", title=f"{title} (times in UTC)")
+    table = Table("node", "flag", "owner", "since", "expires", "in use", title=f"{title} (times in UTC)")
     for flag in flags:
         expires = format_short_time(flag.expires) + (" (expired)" if flag.expired else "")
         in_use = "ends automatically" if flag.ending else "yes: lease" if flag.leased else "no"

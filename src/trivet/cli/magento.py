@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Annotated
 
 import typer
-from rich.table import Column, Table
+from rich.table import Table
 
 from trivet.api import Environment, Magento
 from trivet.api._cli import is_production, parse_keys
@@ -79,8 +79,7 @@ def domains(
     if json:
         output.data([asdict(item) for item in settings])
         return
-    columns = (Column(name, overflow="fold") for name in ("scope", "setting", "value", "note"))
-    table = Table(*columns, title=f"URLs in the database of {environment.name}")
+    table = Table("scope", "setting", "value", "note", title=f"URLs in the database of {environment.name}")
     for item in settings:
         note = f"was {item.was}" if item.was != item.value else "points to another host" if item.elsewhere else ""
         table.add_row(item.scope, item.path, item.value, note)

@@ -92,7 +92,7 @@ def _charts_and_routes(result: Data, subject: str) -> Parts:
     yield table if table.rows else "nothing was recorded in this period"
     yield from (f"{_format_time(mark['began'])}: {mark['what']}" for mark in reversed(result["marks"][:SHOWN_ITEMS]))
     if result["routes"]:
-        routes = Table(Column("route", overflow="fold"), *map(_right_column, ROUTE_COLUMNS), box=None, pad_edge=False)
+        routes = Table("route", *map(_right_column, ROUTE_COLUMNS), box=None, pad_edge=False)
         for item in result["routes"][:SHOWN_ROUTES]:
             routes.add_row(item["route"], *route_cells(item))
         yield from _heading(f"Routes of {period(result['routes_seconds'])}, by total time")
@@ -125,8 +125,7 @@ def _statements(statements: Sequence[Data], title: str) -> Parts:
 
 
 def _requests(requests: Sequence[Data]) -> Table:
-    folded = (Column(name, overflow="fold") for name in ("id", "path"))
-    table = Table(*folded, "route", "node", "status", "time", "CPU", "started", box=None, pad_edge=False)
+    table = Table("id", "path", "route", "node", "status", "time", "CPU", "started", box=None, pad_edge=False)
     for item in requests:
         names = (str(item[key]) for key in ("id", "path", "route", "node", "status"))
         table.add_row(

@@ -39,7 +39,11 @@ class Terminal(Console):
         return super().render_str(escape_controls(text), **options)
 
     def render(self, renderable: RenderableType, options: ConsoleOptions | None = None) -> Iterable[Segment]:
-        """Escape control characters in all segments except Rich's own control segments."""
+        """Wrap the table cells that Rich would truncate, and escape control characters other than Rich's own."""
+        if isinstance(renderable, Table):
+            for column in renderable.columns:
+                if not column.no_wrap:
+                    column.overflow = "fold"
         for segment in super().render(renderable, options):
             yield segment if segment.control else segment._replace(text=escape_controls(segment.text))
 

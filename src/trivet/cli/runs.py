@@ -43,9 +43,11 @@ def runs(
 
 def _format_runs(summaries: tuple[RunSummary, ...]) -> Parts:
     table = Table(
-        *(Column(name, overflow="fold") for name in ("started (UTC)", "operation", "state")),
+        "started (UTC)",
+        "operation",
+        "state",
         Column("seconds", justify="right"),
-        Column("owner", overflow="fold"),
+        "owner",
         # Never truncate or wrap the ID: users copy it into the next command.
         Column("id", no_wrap=True, min_width=max(len(item.id) for item in summaries)),
     )

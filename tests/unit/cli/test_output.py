@@ -73,3 +73,14 @@ def test_styles_its_own_lines(capsys: pytest.CaptureFixture[str], monkeypatch: p
     monkeypatch.setenv("TERM", "xterm")
     Output(json=False).event("chapter", text="[One]", style="bold")
     assert "\x1b[1m  [One]\x1b[0m" in capsys.readouterr().err
+
+
+def test_narrow_terminal_wraps_table_cells_without_truncating_them(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("COLUMNS", "30")
+    table = Table("id", "name")
+    table.add_row("7" * 40, "z" * 40)
+    Output(json=False).print(Group(table))
+    printed = capsys.readouterr().out
+    assert (printed.count("7"), printed.count("z")) == (40, 40)
