@@ -4,6 +4,8 @@
 from __future__ import annotations
 
 import os
+import subprocess
+import sys
 
 import pytest
 
@@ -40,3 +42,27 @@ def test_priority_is_low_inside_the_block(root: bool, after: int, monkeypatch: p
         assert kernel.nice_value == NICENESS
         raise KeyError
     assert kernel.nice_value == after
+
+
+SLOW_COLLECTION = """
+import os, time
+from concurrent.futures import ThreadPoolExecutor
+from trivet.node.agent import priority
+from trivet.node.health.external import Deadline, run
+
+def collector():
+    program = run(["sh", "-c", "nice; sleep 2; nice"], Deadline(3)).stdout.split()
+    return *program, os.getpriority(os.PRIO_PROCESS, 0)
+
+os.setpriority(os.PRIO_PROCESS, 0, 0)
+priority.LOW_PRIORITY_SECONDS = 1
+with priority.low_priority(), ThreadPoolExecutor() as pool:
+    print(*pool.submit(collector).result())
+"""
+
+
+@pytest.mark.slow
+def test_slow_work_continues_at_the_original_priority() -> None:
+    output = subprocess.run([sys.executable, "-c", SLOW_COLLECTION], capture_output=True, text=True, check=True).stdout
+    later = 0 if os.geteuid() == 0 else NICENESS
+    assert output.split() == [str(NICENESS), str(later), str(later)]

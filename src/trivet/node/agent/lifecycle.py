@@ -12,9 +12,9 @@ import fcntl
 import os
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
-from pathlib import Path
 
 from trivet.node.agent import drift, sizing
+from trivet.node.agent.priority import set_niceness
 from trivet.node.common.arguments import Config, Response, Subparsers, add_command, add_group
 from trivet.node.common.command import PROGRAM, ProgramFailed, run_command
 from trivet.node.common.errors import AgentError
@@ -142,11 +142,6 @@ def _lower_priority_while_starting(unit: str) -> None:
         output = run_command(["systemctl", "show", "--property=SubState,MainPID", unit], WAIT_SECONDS).stdout
         state = dict(line.split("=", 1) for line in output.splitlines())
         return int(state["MainPID"]) if state["SubState"] == "start" else 0
-
-    def set_niceness(pid: int, niceness: int) -> None:
-        for thread in Path(f"/proc/{pid}/task").glob("*"):
-            with suppress(OSError):
-                os.setpriority(os.PRIO_PROCESS, int(thread.name), niceness)
 
     if pid := next(filter(None, (starting_pid() for _ in attempts(SPAWN_SECONDS, 0.1))), 0):
         set_niceness(pid, STARTING_NICENESS)
