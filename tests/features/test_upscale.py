@@ -18,6 +18,7 @@ from threading import Event
 import pytest
 from playwright.sync_api import expect
 
+from tests.console.browsing import Visitor
 from tests.console_lab.controller import CHANGE_SECONDS, Console, plan_upscale
 from tests.failures.commands import healthy, incus, on, record
 from tests.failures.store import LOGS_SECONDS, back_up, shipped
@@ -25,6 +26,7 @@ from tests.features import solr
 from tests.features.brokers import Brokers
 from tests.features.edges import status
 from tests.features.messages import Figures, Load, die_with, fetch, send
+from tests.labs import wait_until_healthy
 from tests.metrics.traffic import alerts
 from tests.templates.edge import until
 from trivet.api import measured
@@ -91,32 +93,31 @@ def node_sizes(lab: LabState) -> set[tuple[int, int]]:
     return {(machines[node.name].cpus, machines[node.name].memory_mib) for node in lab.nodes}
 
 
-def upscale_in_the_console(lab: LabState) -> None:
+def upscale_in_the_console(lab: LabState, console: Console, operator: Visitor) -> None:
     """Upscale, kill the console during the rollout, and assert that it shows the whole log afterwards."""
-    before, console = node_sizes(lab), Console(lab.name)
-    with console.visited() as operator:
-        page = operator.page
-        plan_upscale(operator, lab.name)
-        assert not page.locator(".notice.bad").all_inner_texts()
-        operator.press("Upscale as planned", "button")
-        assert "/activities/" in page.url, page.inner_text("main")
-        expect(page.locator("#chart")).to_contain_text("drain", timeout=300_000)
-        console.end(signal.SIGKILL)
-        expect(page.locator("#stale")).to_be_visible()
-        console.start()
-        expect(page.locator("#stale")).to_be_hidden()
-        assert page.inner_text("h1 .state") == "running"
-        # A background tab still follows the log, but does not make the console check all nodes every five seconds.
-        page.evaluate("() => { Object.defineProperty(document, 'hidden', {value: true, configurable: true}); }")
-        expect(page.locator("#log:not([data-more])")).to_be_attached(timeout=CHANGE_SECONDS * 1000)
-        page.evaluate("() => { delete document.hidden; }")
-        log = operator.sees_done()
-        print(log)
-        assert log.count("resize done") == 3 and log == page.request.get(f"{page.url}/log").text()
-        assert len(after := node_sizes(lab)) == 1 and after != before
-        # Under load, one health check may time out.
-        until(lambda: healthy(lab.name), 90)
-        operator.inspect("controller-upscale")
+    before, page = node_sizes(lab), operator.page
+    plan_upscale(operator, lab.name)
+    refusals = page.locator(".notice.bad").all_inner_texts()
+    assert not refusals, "\n".join(refusals)
+    operator.press("Upscale as planned", "button")
+    assert "/activities/" in page.url, page.inner_text("main")
+    expect(page.locator("#chart")).to_contain_text("drain", timeout=300_000)
+    console.end(signal.SIGKILL)
+    expect(page.locator("#stale")).to_be_visible()
+    console.start()
+    expect(page.locator("#stale")).to_be_hidden()
+    assert page.inner_text("h1 .state") == "running"
+    # A background tab still follows the log, but does not make the console check all nodes every five seconds.
+    page.evaluate("() => { Object.defineProperty(document, 'hidden', {value: true, configurable: true}); }")
+    expect(page.locator("#log:not([data-more])")).to_be_attached(timeout=CHANGE_SECONDS * 1000)
+    page.evaluate("() => { delete document.hidden; }")
+    log = operator.sees_done()
+    print(log)
+    assert log.count("resize done") == 3 and log == page.request.get(f"{page.url}/log").text()
+    assert len(after := node_sizes(lab)) == 1 and after != before
+    # Under load, one health check may time out.
+    until(lambda: healthy(lab.name), 90)
+    operator.inspect("controller-upscale")
 
 
 @pytest.fixture(scope="module")
@@ -145,14 +146,17 @@ def seen(lab: LabState, environment: Environment, brokers: Brokers) -> Seen:
             (lambda: result.edge_statuses.append(status(environment, environment.edges[0].address)), 1, 3000),
             (kill_a_consumer, 12, KILLS_DURING),
         ):
-            upscale_in_the_console(lab)
+            upscale_in_the_console(lab, console, operator)
 
     back_up(lab)
     send(brokers.proxies, "returned", RETURNED)
     for _ in range(KILLS_BEFORE):
         kill_a_consumer()
-    with Load(brokers.proxies, "rolling", MESSAGE_RATE).running() as result.messages:
-        result.report, _ = measured(environment, RATE, work, before=5)
+    # Start the console and the browser before the load: they use the same cores as the nodes.
+    with (console := Console(lab.name)).visited() as operator:
+        wait_until_healthy(lab.name)
+        with Load(brokers.proxies, "rolling", MESSAGE_RATE).running() as result.messages:
+            result.report, _ = measured(environment, RATE, work, before=5)
     record("an upscale with every feature", result.report)
     for _turn in kills:
         die_with(brokers.proxies, "returned", len(RETURNED), _turn)
