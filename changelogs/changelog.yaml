@@ -230,8 +230,8 @@ releases:
       - '``trivet status`` reports a healthy environment from cached facts, with their
         age. Use ``--fresh`` to collect them again.'
       bugfixes:
-      - agent - health checks no longer time out on an overloaded node without cgroup
-        CPU shares, where they made ``trivet upscale`` refuse to start.
+      - agent - a health check runs at low CPU priority for at most 2 s. On a busy
+        node without cgroup CPU shares, it got almost no CPU.
       - agent - no longer interrupts a long InnoDB crash recovery, or kills the slow
         MariaDB of a single node.
       - agent - waiting for the repair of another node no longer uses up the attempts.
