@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
 
 from trivet.probe.failures import RequestFailed
 from trivet.probe.http import Endpoint, get_once
@@ -19,7 +20,9 @@ def base_urls(addresses: Sequence[str], host: str) -> tuple[str, ...]:
     The proxy, the project's routes or the application may each redirect to HTTPS, so a request is the only way to know.
     All addresses behave alike, so the first response decides. If none responds, HTTP is used.
     """
-    scheme = asyncio.run(_detect_scheme(addresses, host))
+    # Use another thread, because the caller's may already run an event loop, as in a notebook.
+    with ThreadPoolExecutor(1) as pool:
+        scheme = pool.submit(asyncio.run, _detect_scheme(addresses, host)).result()
     return tuple(f"{scheme}://{address}" for address in addresses)
 
 

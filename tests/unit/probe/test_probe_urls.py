@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import http.server
 import socket
 import threading
@@ -60,3 +61,10 @@ def test_uses_https_if_http_redirects_to_it(
 
 def test_falls_back_to_http_if_no_address_responds(closed: str) -> None:
     assert base_urls((closed,), HOST) == (f"http://{closed}",)
+
+
+def test_caller_may_run_an_event_loop(closed: str) -> None:
+    async def caller() -> tuple[str, ...]:
+        return base_urls((closed,), HOST)
+
+    assert asyncio.run(caller()) == (f"http://{closed}",)
