@@ -27,11 +27,14 @@ from tests.templates.edge import until
 from trivet.containers import instances
 from trivet.containers.machine import CACHE_DIRECTORY, install_packages
 from trivet.machines.lab import LabState
+from trivet.machines.lab.lab import largest_fitting_scale
 
 NAME = "features"
 ZONE = "shop.example"
 STORE_PORT, DOWNLOAD_PORT, AUTHORITY_PORT = 8104, 8105, 8106
 ENABLED = ("acme", "backup", "cache", "dns", "edge", "mesh", "metrics", "rabbitmq", "solr")
+MIN_SCALE = 0.75
+"""Gives a node two CPUs. With one, a machine with two cores pins two nodes to the same core, and they saturate it."""
 IMAGES = CACHE_DIRECTORY / "images"
 POSTPONE_VERIFICATION = r"""set -e
 mkdir -p /etc/systemd/system/trivet-verify@.timer.d
@@ -61,7 +64,8 @@ def running() -> Iterator[LabState]:
             (lab.inventory / "group_vars/all/features.yml").write_text(json.dumps(settings))
             (lab.inventory / "group_vars/all/metrics.yml").write_text(WITH_ALERTS)
 
-        yield converged(NAME, "--grid", "--edges", "1", configure=configure, fill=push_and_back_up)
+        options = ("--grid", "--edges", "1", "--scale", str(max(MIN_SCALE, largest_fitting_scale())))
+        yield converged(NAME, *options, configure=configure, fill=push_and_back_up)
 
 
 def prepare_grid_machine(name: str) -> None:
