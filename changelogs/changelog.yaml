@@ -232,6 +232,8 @@ releases:
       bugfixes:
       - agent - a health check runs at low CPU priority for at most 2 s. On a busy
         node without cgroup CPU shares, it got almost no CPU.
+      - rollouts - one slow write to the shared volume no longer refuses or halts a
+        change. The health check is repeated for up to 90 s.
       - agent - no longer interrupts a long InnoDB crash recovery, or kills the slow
         MariaDB of a single node.
       - agent - waiting for the repair of another node no longer uses up the attempts.

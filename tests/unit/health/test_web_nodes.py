@@ -12,7 +12,7 @@ from tests.unit.agent_views import with_services
 from tests.unit.health import clusters
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.desired_state import DesiredState, ExpectedNode
-from trivet.node.health.external import NoAnswer
+from trivet.node.health.external import NoAnswer, QueryTimeout
 from trivet.node.health.facts import Drain, IdentityFacts, NodeFacts, Unreachable, by_name
 from trivet.node.health.findings import State
 from trivet.node.services.application.facts import ApplicationFacts
@@ -172,6 +172,7 @@ def test_web_node_collects_only_its_own_services() -> None:
 
 
 def test_hung_mount_is_not_healthy() -> None:
-    facts = client_facts({"files: mount": NoAnswer("no answer in 4.5 s")})
+    facts = client_facts({"files: mount": QueryTimeout("no answer in 4.5 s")})
+    assert facts.mount_timed_out and not client_facts({"files: mount": NoAnswer("ValueError")}).mount_timed_out
     assert (facts.mounted, facts.writable, facts.mount_error) == (True, False, "no answer in 4.5 s")
     assert client_facts({"files: mount": FilesFacts(mounted=True, writable=True)}).writable

@@ -44,6 +44,15 @@ def test_one_slow_page_does_not_halt_a_change(
     assert bool(engine.wait_until_settled(SimpleNamespace(view=lambda _recent: next(views))).blocking()) == blocks
 
 
+@pytest.mark.parametrize(("timed_out", "blocks"), [(True, False), (False, True)])
+def test_one_slow_write_does_not_halt_a_change(timed_out: bool, blocks: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(engine, "POLL_SECONDS", 0)
+    slow = change(change(healthy(), "node-2.files.writable", False), "node-2.files.mount_timed_out", timed_out)
+    views = [build_cluster_state(environment(), Observation(f, assess(expectation(), f))) for f in (slow, healthy())]
+    assert views[0].blocking() and not any(item.is_slow_page for item in views[0].verdict.findings)
+    assert bool(engine.wait_until_settled(SimpleNamespace(view=lambda _recent: views.pop(0))).blocking()) == blocks
+
+
 @pytest.mark.parametrize(("what", "value"), [("error", "refuses connections"), ("cluster_uuid", "_na_")])
 def test_refuses_a_stop_that_leaves_one_search_engine(what: str, value: str) -> None:
     facts = change(healthy(), f"node-1.search.{what}", value)

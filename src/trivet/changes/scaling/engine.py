@@ -194,7 +194,7 @@ class _Scaling(Operation):
         for _ in attempts(SETTLE_SECONDS, POLL_SECONDS):
             findings = [item for item in observe(current_nodes).verdict.findings if item.node not in plan.names]
             # Slow responses are the reason to scale out, so they do not block it.
-            findings = [item for item in findings if not (item.late and plan.kind == SCALE_OUT)]
+            findings = [item for item in findings if not (item.is_slow_page and plan.kind == SCALE_OUT)]
             reasons = describe_problems(findings)
             if not reasons or not all(item.may_pass for item in findings):
                 break

@@ -172,7 +172,7 @@ class ScalingSteps:
         def unhealthy() -> str:
             nonlocal healthy_since
             problem = self._first_problem(
-                lambda item: item.node not in out_of_service and not (item.late and may_be_late)
+                lambda item: item.node not in out_of_service and not (item.is_slow_page and may_be_late)
             )
             healthy_since = None if problem else healthy_since or time.monotonic()
             return problem or (

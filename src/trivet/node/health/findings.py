@@ -55,12 +55,17 @@ class Finding:
     softened: bool = False
     """Whether it was downgraded from broken to busy, because the service is drained on that node."""
     late: bool = False
-    """Whether the only problem is a page timeout, which a cold cache can also cause."""
+    """Whether the only problem is a timeout, which overload or a cold cache can also cause."""
 
     @property
     def may_pass(self) -> bool:
         """Whether it may be transient, so that a change should check again before it refuses or halts."""
         return self.state is not State.BROKEN or self.late
+
+    @property
+    def is_slow_page(self) -> bool:
+        """Whether the only problem is a page timeout, which more web nodes may fix."""
+        return self.late and self.service == "web"
 
     @property
     def is_note(self) -> bool:

@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable, Mapping
 from typing import TypeVar
 
-from trivet.node.health.external import NoAnswer
+from trivet.node.health.external import NoAnswer, QueryTimeout
 
 _Result = TypeVar("_Result")
 
@@ -33,14 +33,14 @@ def run_parallel(calls: Mapping[str, Callable[[], _Result]], seconds: float) -> 
     for name, call in calls.items():
         previous = _threads.get(name)
         if previous is not None and previous.is_alive():
-            results[name] = NoAnswer("the previous call still hangs")
+            results[name] = QueryTimeout("the previous call still hangs")
             continue
         # Use daemon threads: the interpreter would wait for an executor's threads at exit.
         _threads[name] = threading.Thread(target=_run_call, args=(name, call, results), name=name, daemon=True)
         _threads[name].start()
     for name in calls.keys() - results.keys():
         _threads[name].join(max(0.0, deadline - time.monotonic()))
-    return {name: results.get(name, NoAnswer(f"no answer in {seconds:.1f} s")) for name in calls}
+    return {name: results.get(name, QueryTimeout(f"no answer in {seconds:.1f} s")) for name in calls}
 
 
 def _run_call(name: str, call: Callable[[], _Result], results: dict[str, _Result | NoAnswer]) -> None:

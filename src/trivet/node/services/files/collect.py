@@ -18,7 +18,7 @@ from pathlib import Path
 
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
-from trivet.node.health.external import Deadline, NoAnswer, run, unit_state
+from trivet.node.health.external import Deadline, NoAnswer, QueryTimeout, run, unit_state
 from trivet.node.health.parallel import ASSEMBLY_SECONDS, run_parallel
 from trivet.node.services.files.facts import BrickHeal, FilesFacts, Peer
 from trivet.node.specs.files import BRICK, MOUNT, VOLUME
@@ -77,9 +77,11 @@ def has_pending_heals(index: Path) -> bool:
 
 
 def client_facts(results: Mapping[str, FilesFacts | NoAnswer]) -> FilesFacts:
-    """Return the facts of the mount, which is all that a web node has. A timeout means that the mount is hung."""
+    """Return the facts of the mount, which is all that a web node has. A mount that times out is hung or slow."""
     mount = results["files: mount"]
-    return FilesFacts(mounted=True, mount_error=str(mount)) if isinstance(mount, NoAnswer) else mount
+    if isinstance(mount, NoAnswer):
+        return FilesFacts(mounted=True, mount_error=str(mount), mount_timed_out=isinstance(mount, QueryTimeout))
+    return mount
 
 
 def merge_results(facts: FilesFacts, results: Mapping[str, FilesFacts | NoAnswer]) -> FilesFacts:
@@ -96,6 +98,7 @@ def merge_results(facts: FilesFacts, results: Mapping[str, FilesFacts | NoAnswer
         mounted=mount.mounted,
         writable=mount.writable,
         mount_error=mount.mount_error,
+        mount_timed_out=mount.mount_timed_out,
         written=mount.written,
         previous=mount.previous,
         seen=mount.seen,

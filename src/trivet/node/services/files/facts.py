@@ -50,6 +50,7 @@ class FilesFacts(ServiceFacts):
     mounted: bool = False
     writable: bool = False
     mount_error: str | None = None
+    mount_timed_out: bool = False
     written: float | None = None
     previous: float | None = None
     """This node's write marks, in epoch seconds of its own clock: the one just written, and the one from two writes

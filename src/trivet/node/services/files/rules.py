@@ -75,7 +75,9 @@ def _check_mount(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Fin
         yield Finding(SERVICE, node, State.BROKEN, f"{mount} is not mounted", command)
     elif not files.writable:
         reason = f"{mount} is not writable: {files.mount_error or 'no reason given'}"
-        yield Finding(SERVICE, node, State.BROKEN, reason, cluster.on(node, f"findmnt {mount}"))
+        yield Finding(
+            SERVICE, node, State.BROKEN, reason, cluster.on(node, f"findmnt {mount}"), late=files.mount_timed_out
+        )
     # Available even without the heal report, which hangs when a brick does.
     lost = frozenset(cluster.expectation.node_at(address) or address for address in files.bricks_unheard)
     if lost:
