@@ -93,14 +93,18 @@ def node_sizes(lab: LabState) -> set[tuple[int, int]]:
     return {(machines[node.name].cpus, machines[node.name].memory_mib) for node in lab.nodes}
 
 
-def upscale_in_the_console(lab: LabState, console: Console, operator: Visitor) -> None:
-    """Upscale, kill the console during the rollout, and assert that it shows the whole log afterwards."""
-    before, page = node_sizes(lab), operator.page
+def start_upscale(lab: LabState, operator: Visitor) -> None:
+    page = operator.page
     plan_upscale(operator, lab.name)
     refusals = page.locator(".notice.bad").all_inner_texts()
     assert not refusals, "\n".join(refusals)
     operator.press("Upscale as planned", "button")
     assert "/activities/" in page.url, page.inner_text("main")
+
+
+def follow_upscale(console: Console, operator: Visitor) -> None:
+    """Kill the console during the rollout, and assert that it shows the whole log afterwards."""
+    page = operator.page
     expect(page.locator("#chart")).to_contain_text("drain", timeout=300_000)
     console.end(signal.SIGKILL)
     expect(page.locator("#stale")).to_be_visible()
@@ -114,10 +118,6 @@ def upscale_in_the_console(lab: LabState, console: Console, operator: Visitor) -
     log = operator.sees_done()
     print(log)
     assert log.count("resize done") == 3 and log == page.request.get(f"{page.url}/log").text()
-    assert len(after := node_sizes(lab)) == 1 and after != before
-    # Under load, one health check may time out.
-    until(lambda: healthy(lab.name), 90)
-    operator.inspect("controller-upscale")
 
 
 @pytest.fixture(scope="module")
@@ -140,23 +140,32 @@ def seen(lab: LabState, environment: Environment, brokers: Brokers) -> Seen:
         die_with(brokers.proxies, "returned", len(RETURNED), next(kills))
 
     def work(_listener: object) -> None:
+        before = node_sizes(lab)
+        start_upscale(lab, operator)
+        # Each document makes Solr write a segment to the shared volume. More of them saturate two cores.
         with repeating(
-            (add_a_document, 2, 1500),
-            (read_the_log_age, 5, 600),
-            (lambda: result.edge_statuses.append(status(environment, environment.edges[0].address)), 1, 3000),
+            (add_a_document, 10, 300),
+            (read_the_log_age, 15, 200),
+            (lambda: result.edge_statuses.append(status(environment, environment.edges[0].address)), 2, 1500),
             (kill_a_consumer, 12, KILLS_DURING),
         ):
-            upscale_in_the_console(lab, console, operator)
+            follow_upscale(console, operator)
+        assert len(after := node_sizes(lab)) == 1 and after != before
+        # Under load, one health check may time out.
+        until(lambda: healthy(lab.name), 90)
 
     back_up(lab)
     send(brokers.proxies, "returned", RETURNED)
     for _ in range(KILLS_BEFORE):
         kill_a_consumer()
+    # Warm up the search engine: its first queries are slow, and time out when the console competes for the cores.
+    measured(environment, RATE, lambda _listener: None, before=20)
     # Start the console and the browser before the load: they use the same cores as the nodes.
     with (console := Console(lab.name)).visited() as operator:
         wait_until_healthy(lab.name)
         with Load(brokers.proxies, "rolling", MESSAGE_RATE).running() as result.messages:
             result.report, _ = measured(environment, RATE, work, before=5)
+        operator.inspect("controller-upscale")
     record("an upscale with every feature", result.report)
     for _turn in kills:
         die_with(brokers.proxies, "returned", len(RETURNED), _turn)
