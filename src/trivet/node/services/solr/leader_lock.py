@@ -7,6 +7,7 @@ Exclusive file creation is safe, because it succeeds on only one node and needs 
 
 from __future__ import annotations
 
+import contextlib
 import os
 import threading
 import time
@@ -66,7 +67,9 @@ class LeaderLock:
             if self.is_held:
                 self._send_heartbeat(self._node)
         self._send_heartbeat(FREE)
-        os.close(self._file)
+        # Closing fails if the volume was remounted.
+        with contextlib.suppress(OSError):
+            os.close(self._file)
 
     def release(self) -> None:
         """Release the lock so that another node can take over immediately. The server must have exited."""
