@@ -234,6 +234,8 @@ releases:
         node without cgroup CPU shares, it got almost no CPU.
       - rollouts - one slow write to the shared volume no longer refuses or halts a
         change. The health check is repeated for up to 90 s.
+      - agent - no longer restarts a shared mount that is only slow, which stopped the
+        application and Solr on a busy node.
       - agent - no longer interrupts a long InnoDB crash recovery, or kills the slow
         MariaDB of a single node.
       - agent - waiting for the repair of another node no longer uses up the attempts.

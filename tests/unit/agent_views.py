@@ -9,6 +9,7 @@ from typing import Any
 from trivet.node.common.symptom import View
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.facts import Drain, Flag, HostFacts, LeaseMode, NodeFacts, ServiceFacts, Vote, by_name
+from trivet.node.health.parallel import STILL_HANGS
 from trivet.node.services.application.facts import ApplicationFacts
 from trivet.node.services.database.election import MemberReport
 from trivet.node.services.database.facts import DatabaseFacts
@@ -157,7 +158,7 @@ def hung(cluster: Cluster, name: str, service: str) -> Cluster:
     if service == "web":
         return change(cluster, name, "web", direct=Page(error="10.0.0.1:8080/: timed out"))
     if service == "mount":
-        return change(cluster, name, "files", writable=False, mount_error="no answer in 4.2 s")
+        return change(cluster, name, "files", writable=False, mount_error=STILL_HANGS, mount_timed_out=True)
     return change(cluster, name, service, error="it did not end in 3.0 s")
 
 

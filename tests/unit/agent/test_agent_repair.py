@@ -315,6 +315,21 @@ def test_mount_that_rejects_writes_is_not_remounted() -> None:
     assert acts(views.view(cluster, "n2")) == []
 
 
+def test_slow_mount_is_reported_but_not_remounted() -> None:
+    slow = {"writable": False, "mount_error": "no answer in 2.9 s", "mount_timed_out": True}
+    decisions = watch(views.view(views.change(views.healthy(), "n2", "files", **slow), "n2"), 30)
+    assert not any(decision.actions for decision in decisions)
+    reasons = [notice.symptom.reason for decision in decisions for notice in decision.notices]
+    assert reasons == ["the shared volume is slow: no answer in 2.9 s"]
+
+
+def test_mount_that_was_not_checked_is_not_remounted() -> None:
+    cluster = views.healthy()
+    cluster["n2"] = with_services(cluster["n2"], FilesFacts(error="no answer in 4.8 s"))
+    decisions = watch(views.view(cluster, "n2"), 30)
+    assert {action.symptom.subject for decision in decisions for action in decision.actions} == {"glusterd"}
+
+
 def test_many_hung_services_mean_overload() -> None:
     cluster = views.healthy()
     for service in ("database", "cache", "search"):

@@ -14,6 +14,7 @@ _Result = TypeVar("_Result")
 
 ASSEMBLY_SECONDS = 0.3
 """The time that a collector reserves before the deadline to return partial results."""
+STILL_HANGS = "the previous call still hangs"
 
 _threads: dict[str, threading.Thread] = {}
 """The most recent thread for each call name."""
@@ -33,7 +34,7 @@ def run_parallel(calls: Mapping[str, Callable[[], _Result]], seconds: float) -> 
     for name, call in calls.items():
         previous = _threads.get(name)
         if previous is not None and previous.is_alive():
-            results[name] = QueryTimeout("the previous call still hangs")
+            results[name] = QueryTimeout(STILL_HANGS)
             continue
         # Use daemon threads: the interpreter would wait for an executor's threads at exit.
         _threads[name] = threading.Thread(target=_run_call, args=(name, call, results), name=name, daemon=True)

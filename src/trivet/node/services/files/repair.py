@@ -24,6 +24,7 @@ from trivet.node.common.symptom import (
 )
 from trivet.node.health.cluster import join_names
 from trivet.node.health.config import NodeConfig
+from trivet.node.health.parallel import STILL_HANGS
 from trivet.node.services.files.collect import brick_pids
 from trivet.node.services.files.command import gluster
 from trivet.node.services.files.facts import FilesFacts
@@ -34,6 +35,7 @@ from trivet.node.specs.files import BRICK_PORTS, VOLUME
 START_BRICK = "start brick"
 RESTART_BRICK = "restart brick"
 RESET_CLIENTS = "reset clients"
+SLOW_MOUNT_CHECKS = 12
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
@@ -42,6 +44,21 @@ def symptoms(view: View) -> Iterator[Symptom]:
     if view.state("glusterd") == "active":
         yield from _daemon_symptoms(view, files)
     yield from stopped(view, "files", ("trivet-shared",))
+    yield from _mount_symptoms(view, files)
+
+
+def _mount_symptoms(view: View, files: FilesFacts) -> Iterator[Symptom]:
+    """Restart a missing or hung mount. Only report a slow one: a restart also stops the application and Solr."""
+    is_unchecked = files.error is not None and files.glusterd == "unknown" and not files.mounted
+    if is_unchecked or (files.mount_timed_out and files.mount_error != STILL_HANGS):
+        yield Symptom(
+            service="files",
+            subject="mount",
+            problem="hangs",
+            reason=f"the shared volume is slow: {files.mount_error or files.error}",
+            looks=SLOW_MOUNT_CHECKS,
+        )
+        return
     error = files.mount_error if files.mounted else "it is not mounted"
     yield from hung(view, "files", ("trivet-shared",), error, lambda facts: facts.of(FilesFacts).writable)
 
