@@ -236,6 +236,8 @@ releases:
         change. The health check is repeated for up to 90 s.
       - agent - no longer restarts a shared mount that is only slow, which stopped the
         application and Solr on a busy node.
+      - gateway - keepalived's VRRP process runs at niceness -20, so that other work
+        on a busy node is less likely to delay its advertisements.
       - agent - no longer interrupts a long InnoDB crash recovery, or kills the slow
         MariaDB of a single node.
       - agent - waiting for the repair of another node no longer uses up the attempts.
