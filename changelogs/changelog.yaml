@@ -233,7 +233,7 @@ releases:
       - agent - a health check runs at low CPU priority for at most 2 s. On a busy
         node without cgroup CPU shares, it got almost no CPU.
       - rollouts - one slow write to the shared volume no longer refuses or halts a
-        change. The health check is repeated for up to 90 s.
+        rollout. The health check is repeated for up to 90 s.
       - agent - no longer restarts a shared mount that is only slow, which stopped the
         application and Solr on a busy node.
       - gateway - keepalived's VRRP process runs at niceness -20, so that other work
