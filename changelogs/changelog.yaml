@@ -230,6 +230,8 @@ releases:
       - '``trivet status`` reports a healthy environment from cached facts, with their
         age. Use ``--fresh`` to collect them again.'
       bugfixes:
+      - database - a rollout or a restore no longer hangs when it stops a MariaDB that
+        is still starting. It waits up to 60 s for the start, and then aborts it.
       - agent - a health check runs at low CPU priority for at most 2 s. On a busy
         node without cgroup CPU shares, it got almost no CPU.
       - rollouts - one slow write to the shared volume no longer refuses or halts a

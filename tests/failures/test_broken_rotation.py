@@ -167,6 +167,15 @@ def at_next_boot(node: str, script: str) -> None:
     on(node, f"printf %s {shlex.quote(text)} >{unit} && ln -s {unit} {link}")
 
 
+def hang_next_database_start(node: str) -> None:
+    """Restart MariaDB. This one start never ends and ignores SIGTERM, as a server does that gets it while joining."""
+    directory, marker = "/run/systemd/system/mariadb.service.d", "/run/hang-next-start"
+    text = f"[Service]\nExecStartPre=+-/bin/sh -c 'rm {marker} && trap \"\" TERM && sleep infinity'\n"
+    on(node, "systemctl stop --no-block mariadb; systemctl kill --signal=KILL mariadb; systemctl stop mariadb")
+    on(node, f"mkdir -p {directory} && printf %s {shlex.quote(text)} >{directory}/hang.conf && touch {marker}")
+    on(node, "systemctl daemon-reload && systemctl start --no-block mariadb")
+
+
 def with_network_lost(lab: LabState, seconds: float) -> None:
     """Drop all SSH packets from this machine to the nodes. Client traffic is not affected."""
     rules = f"""table inet trivet_failures {{
@@ -186,7 +195,8 @@ def with_network_lost(lab: LabState, seconds: float) -> None:
 def test_halts_and_rolls_back_when_another_node_dies(environment: Environment, lab: LabState, size: str) -> None:
     """The rollout halts and names the dead node. Once that node is back, the rollout is rolled back.
 
-    The remaining node has no Galera quorum, so the current node cannot join and stays drained.
+    The remaining node has no Galera quorum, so the current node cannot join and stays drained. The rollback has to stop
+    its MariaDB during a start that hangs.
     """
     before = LabState.load(lab.name).size
 
@@ -199,8 +209,10 @@ def test_halts_and_rolls_back_when_another_node_dies(environment: Environment, l
         status = subprocess.run(["trivet", "status", lab.name], capture_output=True, text=True, timeout=120)
         assert status.returncode == 2 and dead in status.stdout
         assert "stays drained" in run.error, run.error
+        hang_next_database_start(node)
         incus("start", dead)
         wait_until_two_serve(lab.name)
+        assert on(node, "systemctl show --property=SubState --value mariadb").strip() == "start-pre"
         run = Run("rollout", "rollback", lab.name, "--yes")
         assert run.ended() == 0, run.error
 

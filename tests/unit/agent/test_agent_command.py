@@ -50,6 +50,7 @@ def zipapp() -> ModuleType:
         "database applied 12 --wait 3",
         "database set-weight 3",
         "database keep-primary --watch 300",
+        "database prepare-stop",
         "proxy wait node-1 --idle-in web,search --timeout 60",
         "proxy wait node-1 --used-in web --timeout 60",
         "proxy sessions",

@@ -22,6 +22,7 @@ from trivet.node.common.wait import attempts, wait_until
 from trivet.node.health.config import DISABLED_UNITS_DIRECTORY, NODE_FILE, PENDING_DIRECTORIES, NodeConfig
 from trivet.node.services.application import command as release
 from trivet.node.services.application.cron import units as cron_jobs
+from trivet.node.services.database.stop import prepare_stop as prepare_database_stop
 from trivet.node.services.files.command import gluster, pending_entries
 from trivet.node.services.rabbitmq import command as rabbitmq
 from trivet.node.services.redis import command as redis
@@ -82,6 +83,7 @@ def run_stop(args: argparse.Namespace, config: Config) -> Response:
     release.run_stop(args, config)
     volume = [*units.pop("files"), "trivet-glusterfs-bricks"]
     renewal = ["trivet-acme.service"] if "acme" in units else []
+    prepare_database_stop()
     _systemctl("stop", [*_flattened(units), *renewal])
     heal_info = ("volume", "heal", node.terms[files.VOLUME], "info", "--xml")
     if not wait_until(lambda: pending_entries(gluster(*heal_info)) == 0, WAIT_SECONDS, 1.0):

@@ -27,7 +27,8 @@ from trivet.node.services.backup.repository import Repository, Snapshot
 from trivet.node.services.backup.restored import ACCOUNT, GALERA_FILES, RestoredServer
 from trivet.node.services.backup.shared_state import FAILED, LAST, NO_BACKUP, SHIPPED, BackupState
 from trivet.node.services.backup.stored import find_backup, read_contents
-from trivet.node.services.database.command import START_SECONDS, STOP_SECONDS
+from trivet.node.services.database.command import START_SECONDS
+from trivet.node.services.database.stop import stop as stop_database
 from trivet.node.services.solr.volume import activate_restored_cores
 from trivet.node.specs import solr
 from trivet.node.specs.backup import BINARY_LOG, DIRECTORY
@@ -207,7 +208,7 @@ def install(name: str) -> str:
         raise AgentError(f"backup {name} has not been prepared on this node")
     kept = _unused_path(DIRECTORY.default / f"before-{name}")
     kept.mkdir(mode=0o700)
-    run_command(["systemctl", "stop", "mariadb"], STOP_SECONDS)
+    stop_database()
     for source, target in ((MARIADB_DIRECTORY, kept), (server.data, MARIADB_DIRECTORY)):
         for path in source.iterdir():
             shutil.move(path, target / path.name)
@@ -220,7 +221,7 @@ def install(name: str) -> str:
 
 
 def force_state_transfer() -> None:
-    run_command(["systemctl", "stop", "mariadb"], STOP_SECONDS)
+    stop_database()
     for name in GALERA_FILES:
         (MARIADB_DIRECTORY / name).unlink(missing_ok=True)
 

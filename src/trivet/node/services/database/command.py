@@ -30,16 +30,13 @@ from trivet.node.services.database import clients, weights
 from trivet.node.services.database import collect as database
 from trivet.node.services.database.election import MemberReport, elect, is_known_uuid, start_mode
 from trivet.node.services.database.facts import DatabaseFacts
+from trivet.node.services.database.stop import KILL_GRACE_SECONDS, STOP_POLL_SECONDS, STOP_SECONDS, prepare_stop
 from trivet.node.services.host.collect import is_locked
 from trivet.node.specs import database as contract
 
 TIMEOUT_SECONDS = 5.0
 REPORT_ATTEMPTS = 5
 """On a busy node systemd may not respond in time, for example while it reloads its units."""
-STOP_SECONDS = 900.0
-"""Matches the unit's own stop timeout."""
-KILL_GRACE_SECONDS = 10.0
-"""Grace period before a server that has opened its data, but is waiting for its cluster, is killed."""
 RECOVER_SECONDS = 86400.0
 """Practically no limit: InnoDB applies its redo log first, and an interrupted recovery starts again."""
 START_SECONDS = 900.0
@@ -57,7 +54,6 @@ POLL_SECONDS = 0.05
 WATCH_POLL_SECONDS = 0.5
 CLOSE_POLL_SECONDS = 0.15
 """With faster polling, InnoDB would return a cached transaction list."""
-STOP_POLL_SECONDS = 0.5
 
 
 def add_commands(subparsers: Subparsers) -> None:
@@ -65,6 +61,7 @@ def add_commands(subparsers: Subparsers) -> None:
     add_command(commands, "status", run_status, "print its status")
     add_command(commands, "report", run_report, "print its election report (read-only)")
     add_command(commands, "settle", run_settle, "stop a server that has no primary component and recover its position")
+    add_command(commands, "prepare-stop", run_prepare_stop, "wait for a start in progress, or abort it")
     bootstrap = add_command(commands, "bootstrap", run_bootstrap, "form the primary component from this node's data")
     bootstrap.add_argument("--position", required=True, metavar="UUID:SEQNO", help="the elected position")
     election = add_command(
@@ -145,6 +142,10 @@ def run_report(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
 
 def run_settle(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     return settle(NodeConfig.from_mapping(config)).to_dict()
+
+
+def run_prepare_stop(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+    return {"aborted": prepare_stop()}
 
 
 def run_bootstrap(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:

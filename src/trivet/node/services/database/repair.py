@@ -27,10 +27,11 @@ from trivet.node.health.facts import NodeFacts
 from trivet.node.health.flaps import flapping
 from trivet.node.services.database.clients import describe_client
 from trivet.node.services.database.collect import UNIT
-from trivet.node.services.database.command import START_SECONDS, STOP_SECONDS
+from trivet.node.services.database.command import START_SECONDS
 from trivet.node.services.database.election import Election, Outcome, elect, may_recover_unaided
 from trivet.node.services.database.facts import DatabaseFacts
 from trivet.node.services.database.server import CLIENT
+from trivet.node.services.database.stop import STOP_SECONDS
 from trivet.node.services.proxy.facts import WRITER_BACKEND, ProxiesFacts
 
 PC_RECOVERY_CHECKS = 12
