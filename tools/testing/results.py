@@ -36,6 +36,11 @@ NEVER_COVERED = (
     "tools/testing/*",
 )
 COVERED_BY_ALL = ("docs/examples/*", "molecule/shared/*", "tests/applications/*")
+ONLY_COVERED_BY = {
+    "src/trivet/changes/grow/*": ("tests/grow", "tests/hetzner"),
+    "playbooks/grow/*": ("tests/grow", "tests/hetzner"),
+}
+"""Product code that only one command runs, and the directories of the long tests that use this command."""
 TEST_FILES = "*/test_*.py"
 MODULE = re.compile(r"\b(tests(?:\.\w+)*)(?: import (\([^)]*|.*))?")
 
@@ -121,6 +126,9 @@ def covers(folder: str, path: str) -> bool:
         return True
     if fnmatch(path, "tests/*.py"):
         return Path(path) in helpers_of(folder)
+    for pattern, folders in ONLY_COVERED_BY.items():
+        if fnmatch(path, pattern):
+            return folder in folders
     return not any(fnmatch(path, pattern) for pattern in (TEST_FILES, *NEVER_COVERED))
 
 

@@ -174,3 +174,9 @@ def test_an_interrupted_piece_removes_its_lab_and_has_no_result(repository, numb
 )
 def test_which_files_make_a_result_stale(path, expected):
     assert covers("tests/push", path) is expected
+
+
+@pytest.mark.parametrize("folder", ["tests/grow", "tests/hetzner", "tests/push"])
+def test_the_code_of_one_command_makes_only_its_tests_stale(folder):
+    assert covers(folder, "src/trivet/changes/grow/steps.py") is (folder != "tests/push")
+    assert covers(folder, "src/trivet/changes/rollout/steps.py")
