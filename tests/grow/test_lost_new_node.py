@@ -14,6 +14,7 @@ from tests.labs import wait_until_healthy
 from trivet.changes.grow.plan import Step
 from trivet.containers import instances
 from trivet.containers.power import power_off
+from trivet.node.specs.files import BRICK
 
 pytestmark = pytest.mark.piece(number=3)
 OFF_SECONDS = 20
@@ -21,6 +22,12 @@ FREEZE_BETWEEN_WEIGHT_CHANGES = """
 until mariadb --skip-ssl -Ne "SHOW STATUS LIKE 'wsrep_cluster_weight'" | grep -qw '[34]'; do sleep 0.02; done
 kill -STOP "$(systemctl show --value -p MainPID mariadb)"
 """
+FREEZE_DURING_ADD_BRICK = f"""
+until [ -d {BRICK.default}/.glusterfs ]; do sleep 0.01; done
+sleep 0.1
+systemctl kill --kill-whom=main --signal=STOP glusterd
+"""
+"""The validation of add-brick creates that directory, and the commit follows."""
 
 
 def test_the_shop_serves_and_the_growth_is_finished(server: Server) -> None:
@@ -34,6 +41,8 @@ def test_the_shop_serves_and_the_growth_is_finished(server: Server) -> None:
             name = server.names[1 + number % 2]
             if step is Step.VOTES:
                 on(name, FREEZE_BETWEEN_WEIGHT_CHANGES)
+            if step is Step.FILES:
+                on(name, FREEZE_DURING_ADD_BRICK)
             time.sleep(4)
             power_off(name)
             time.sleep(OFF_SECONDS)

@@ -41,6 +41,12 @@ for unit in trivet-shared trivet-glusterfs-bricks glusterd redis-sentinel redis-
   systemctl disable --now "$unit.service" || exit
 done
 """
+GLUSTER_STORE = "/var/lib/glusterd"
+IF_PEER = f'[ -f "{GLUSTER_STORE}/peers/$1" ] || exit 0; '
+"""Limits a script to a node that has joined the pool. The arguments are the first node's UUID and the volume."""
+STOP_PEER = IF_PEER + "systemctl kill glusterd; systemctl stop glusterd"
+"""The kill also stops a brick."""
+RESET_PEER = IF_PEER + f'cd {GLUSTER_STORE} && rm -rf "vols/$2" && sync vols && rm peers/*'
 RESET_SENTINEL = '"$(command -v redis-cli || command -v valkey-cli)" -e -h "$1" -p "$2" SENTINEL RESET "*"'
 
 
@@ -102,7 +108,7 @@ class GrowSteps:
 
     def _copy_files(self) -> None:
         """With a quorum, a file that only the first brick has would be unavailable. Only that node has a mount yet."""
-        self._discard_partial_bricks()
+        self._discard_partial_join(needs_new_nodes=True)
         if not self._has_new_bricks():
             # An abort compares the start of the first brick with this time.
             self._run([self._first], "touch", MARKER)
@@ -114,15 +120,40 @@ class GrowSteps:
     def _has_new_bricks(self) -> bool:
         return self._new_bricks[0] in self._gluster("volume", "info", self._volume).split()
 
-    def _discard_partial_bricks(self) -> None:
-        """If a node fails during add-brick, the others keep the bricks in memory only, and not marked as empty.
+    def _discard_partial_join(self, *, needs_new_nodes: bool) -> None:
+        """Undo a join that was interrupted before the first node stored the new bricks.
 
-        The next change of the volume would store them. A restart of glusterd reloads the volume with one brick.
+        If a node fails during add-brick, the others keep the bricks in memory only, and not marked as empty. The next
+        change of the volume would store them, and a restart of glusterd discards them. The new nodes also leave the
+        pool: their copies of the volume may differ, and glusterd rejects such a peer.
         """
-        stored = self._run([self._first], "cat", f"/var/lib/glusterd/vols/{self._volume}/info")[0].split()
-        if "count=1" in stored and self._has_new_bricks():
-            self.nodes.run_on(self._new, ["systemctl", "try-restart", "glusterd"], timeout=READY_SECONDS)
+        if self._has_stored_new_bricks():
+            return
+        (uuid,) = self._run([self._first], "sed", "-n", "s/^UUID=//p", f"{GLUSTER_STORE}/glusterd.info")
+
+        def on_peers(script: str) -> None:
+            command = ["sh", "-c", script, "sh", uuid.strip(), self._volume]
+            if needs_new_nodes:
+                self._run(self._new, *command, timeout=READY_SECONDS)
+            else:
+                self.nodes.run_on(self._new, command, timeout=READY_SECONDS)
+
+        on_peers(STOP_PEER)
+        if self._has_new_bricks():
             self._run([self._first], "systemctl", "restart", "glusterd", timeout=READY_SECONDS)
+        # The add-brick of a killed controller may have finished meanwhile.
+        if not self._has_stored_new_bricks():
+            self._detach_peers()
+            on_peers(RESET_PEER)
+
+    def _has_stored_new_bricks(self) -> bool:
+        return "count=1" not in self._run([self._first], "cat", f"{GLUSTER_STORE}/vols/{self._volume}/info")[0].split()
+
+    def _detach_peers(self) -> None:
+        peers = self._gluster("pool", "list").split()
+        for node in self._plan.nodes:
+            if node.address in peers or node.name in peers:
+                self._gluster("peer", "detach", node.address, "force")
 
     def _missing_files(self) -> str:
         """Heal, and then count: no pending heal alone would also describe a brick that was never marked as empty."""
@@ -186,14 +217,11 @@ class GrowSteps:
 
     def _remove_bricks(self) -> None:
         """The volume needs a majority of its bricks, so they go before their services stop."""
-        self._discard_partial_bricks()
+        self._discard_partial_join(needs_new_nodes=False)
         if self._has_new_bricks():
             self._wait(self._unhealed_on_first_node, COPY_SECONDS, "the first node to have every file")
             self._gluster("volume", "remove-brick", self._volume, "replica", "1", *self._new_bricks, "force")
-        peers = self._gluster("pool", "list").split()
-        for node in self._plan.nodes:
-            if node.address in peers or node.name in peers:
-                self._gluster("peer", "detach", node.address, "force")
+        self._detach_peers()
 
     def _unhealed_on_first_node(self) -> str:
         """Describe the changes that only the new bricks may have, because the first one was down."""
