@@ -53,6 +53,7 @@ def test_the_shop_serves_and_the_growth_is_finished(server: Server) -> None:
             if run.ended() == 0:
                 return
             print(f"{step}: {run.error}")
+            assert "Error while evaluating" not in run.error
             run = Run("grow", server.env, "--resume", "--yes")
         assert run.ended() == 0, run.error
 

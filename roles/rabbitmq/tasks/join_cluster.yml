@@ -10,7 +10,10 @@
 
 - name: Form a new cluster if no node has cluster data
   ansible.builtin.include_tasks: form_cluster.yml
-  when: ansible_play_hosts | map('extract', hostvars, '__rabbitmq_begun') | map(attribute='stdout') | select('search', 'nobody') | length > 0
+  # A node whose broker was already running has no result.
+  when: >-
+    ansible_play_hosts | map('extract', hostvars, '__rabbitmq_begun') | select('defined')
+    | map(attribute='stdout') | select('search', 'nobody') | length > 0
 
 - name: Enable RabbitMQ at boot
   trivet.commerce.unit:
