@@ -233,6 +233,8 @@ releases:
       - database - a rollout or a restore no longer hangs when it stops a MariaDB that
         is still starting. It waits up to 60 s for the start, and then aborts it.
       - rabbitmq - a converge failed if one broker was stopped while the others ran.
+      - cache - a Varnish that resumed after a freeze could briefly serve a page that
+        was purged meanwhile.
       - agent - a health check runs at low CPU priority for at most 2 s. On a busy
         node without cgroup CPU shares, it got almost no CPU.
       - rollouts - one slow write to the shared volume no longer refuses or halts a

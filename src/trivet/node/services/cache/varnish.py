@@ -48,8 +48,12 @@ class Varnish:
 
     async def permit(self, until: float, instances: Iterable[str]) -> None:
         """Allow Varnish to cache and serve the pages of the given instances until ``until`` (epoch seconds)."""
+        headers = {"Instances": " ".join(instances) or "none"}
+        # A frozen Varnish reads its queued requests when it resumes, so it must not be sent valid permits meanwhile.
+        if not self.answers and not await self._send("PERMIT", {**headers, "Until": "0"}):
+            return
         if await self.purge():
-            await self._send("PERMIT", {"Until": f"{until:.3f}", "Instances": " ".join(instances) or "none"})
+            await self._send("PERMIT", {**headers, "Until": f"{until:.3f}"})
 
     async def _send(self, method: str, headers: dict[str, str]) -> bool:
         try:
