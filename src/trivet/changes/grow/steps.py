@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING
@@ -32,6 +33,8 @@ REJOIN_SECONDS = 600.0
 LOCK_SECONDS = 240.0
 LOCKED = re.compile("Another transaction|Locking failed")
 POLL_SECONDS = 2.0
+RECONNECT_SECONDS = 5.0
+"""Mounts, bricks and peers try to reconnect to glusterd every 3 s."""
 DISCONNECTED = "-"
 """What GlusterFS prints as the number of entries of a brick that is down."""
 MARKER = str(GROWING_FILE.default)
@@ -139,12 +142,21 @@ class GrowSteps:
                 self.nodes.run_on(self._new, command, timeout=READY_SECONDS)
 
         on_peers(STOP_PEER)
-        if self._has_new_bricks():
-            self._run([self._first], "systemctl", "restart", "glusterd", timeout=READY_SECONDS)
+        if self._has_new_bricks() or self._is_new_node_unreachable():
+            self._restart_glusterd()
         # The add-brick of a killed controller may have finished meanwhile.
         if not self._has_stored_new_bricks():
             self._detach_peers()
             on_peers(RESET_PEER)
+
+    def _is_new_node_unreachable(self) -> bool:
+        """After a power loss, glusterd may consider a peer connected for minutes. Its commands then time out."""
+        return any(result.code != 0 for result in self.nodes.run_on(self._new, ["true"], timeout=RECONNECT_SECONDS))
+
+    def _restart_glusterd(self) -> None:
+        """The brick keeps running. The mount must reconnect, or it would miss the next change of the volume."""
+        self._run([self._first], "systemctl", "restart", "glusterd", timeout=READY_SECONDS)
+        time.sleep(RECONNECT_SECONDS)
 
     def _has_stored_new_bricks(self) -> bool:
         return "count=1" not in self._run([self._first], "cat", f"{GLUSTER_STORE}/vols/{self._volume}/info")[0].split()
@@ -220,6 +232,8 @@ class GrowSteps:
         self._discard_partial_join(needs_new_nodes=False)
         if self._has_new_bricks():
             self._wait(self._unhealed_on_first_node, COPY_SECONDS, "the first node to have every file")
+            if self._is_new_node_unreachable():
+                self._restart_glusterd()
             self._gluster("volume", "remove-brick", self._volume, "replica", "1", *self._new_bricks, "force")
         self._detach_peers()
 
