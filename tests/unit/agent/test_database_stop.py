@@ -16,6 +16,7 @@ from trivet.node.services.database import stop
         (["running"], True, ["stop in running"]),
         (["auto-restart"], True, ["stop in auto-restart"]),
         (["start-pre", "start", "start-post", "running"], True, ["stop in running"]),
+        (["start-post"], False, ["stop in start-post"]),
         (["start"], True, ["stop in start", "stop in dead"]),
         (["start"], False, ["stop in start", "kill in start", "stop in dead"]),
     ],
@@ -36,6 +37,6 @@ def test_signals(monkeypatch, states, exits, expected) -> None:
     monkeypatch.setattr(stop, "run_command", systemctl)
     monkeypatch.setattr(stop, "STOP_POLL_SECONDS", 0.0)
     monkeypatch.setattr(stop, "KILL_GRACE_SECONDS", 0.0)
-    monkeypatch.setattr(stop, "START_GRACE_SECONDS", 0.0 if states == ["start"] else 60.0)
+    monkeypatch.setattr(stop, "START_GRACE_SECONDS", 0.0 if len(states) == 1 else 60.0)
     stop.stop()
     assert signals == expected

@@ -15,7 +15,9 @@ STOP_SECONDS = 900.0
 """Matches the unit's own stop timeout."""
 STOP_POLL_SECONDS = 0.5
 SYSTEMD_SECONDS = 30.0
-STARTING_STATES = ("start-pre", "start", "start-post")
+POST_START_STATE = "start-post"
+"""The server is ready and may have clients, while the unit still syncs its files."""
+STARTING_STATES = ("start-pre", "start", POST_START_STATE)
 
 
 def stop() -> None:
@@ -27,9 +29,11 @@ def stop() -> None:
 def prepare_stop() -> bool:
     """Wait for a start in progress. Abort it if it takes too long, and return whether it was aborted.
 
-    Killing the server is safe here: it has served no client, and repeats its recovery or state transfer next time.
+    Only a server that is not ready yet is killed. It repeats its crash recovery or state transfer at the next start.
     """
     if wait_until(lambda: _unit_property("SubState") not in STARTING_STATES, START_GRACE_SECONDS, STOP_POLL_SECONDS):
+        return False
+    if _unit_property("SubState") == POST_START_STATE:
         return False
     run_command(["systemctl", "stop", "--no-block", UNIT], SYSTEMD_SECONDS)
     if not wait_until(_is_down, KILL_GRACE_SECONDS, STOP_POLL_SECONDS):
