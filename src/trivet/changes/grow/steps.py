@@ -20,6 +20,7 @@ from trivet.machines.remote import Nodes
 from trivet.model import Node
 from trivet.node.common.wait import attempts
 from trivet.node.specs import files, redis
+from trivet.node.specs.files import GLUSTERD_DIRECTORY
 from trivet.node.specs.host import GROWING_FILE
 from trivet.node.specs.web import NGINX_PORT
 
@@ -44,12 +45,11 @@ for unit in trivet-shared trivet-glusterfs-bricks glusterd redis-sentinel redis-
   systemctl disable --now "$unit.service" || exit
 done
 """
-GLUSTER_STORE = "/var/lib/glusterd"
-IF_PEER = f'[ -f "{GLUSTER_STORE}/peers/$1" ] || exit 0; '
+IF_PEER = f'[ -f "{GLUSTERD_DIRECTORY}/peers/$1" ] || exit 0; '
 """Limits a script to a node that has joined the pool. The arguments are the first node's UUID and the volume."""
 STOP_PEER = IF_PEER + "systemctl kill glusterd; systemctl stop glusterd"
 """The kill also stops a brick."""
-RESET_PEER = IF_PEER + f'cd {GLUSTER_STORE} && rm -rf "vols/$2" && sync vols && rm peers/*'
+RESET_PEER = IF_PEER + f'cd {GLUSTERD_DIRECTORY} && rm -rf "vols/$2" && sync vols && rm peers/*'
 RESET_SENTINEL = '"$(command -v redis-cli || command -v valkey-cli)" -e -h "$1" -p "$2" SENTINEL RESET "*"'
 
 
@@ -132,7 +132,7 @@ class GrowSteps:
         """
         if self._has_stored_new_bricks():
             return
-        (uuid,) = self._run([self._first], "sed", "-n", "s/^UUID=//p", f"{GLUSTER_STORE}/glusterd.info")
+        (uuid,) = self._run([self._first], "sed", "-n", "s/^UUID=//p", f"{GLUSTERD_DIRECTORY}/glusterd.info")
 
         def on_peers(script: str) -> None:
             command = ["sh", "-c", script, "sh", uuid.strip(), self._volume]
@@ -159,7 +159,10 @@ class GrowSteps:
         time.sleep(RECONNECT_SECONDS)
 
     def _has_stored_new_bricks(self) -> bool:
-        return "count=1" not in self._run([self._first], "cat", f"{GLUSTER_STORE}/vols/{self._volume}/info")[0].split()
+        return (
+            "count=1"
+            not in self._run([self._first], "cat", f"{GLUSTERD_DIRECTORY}/vols/{self._volume}/info")[0].split()
+        )
 
     def _detach_peers(self) -> None:
         peers = self._gluster("pool", "list").split()

@@ -27,6 +27,8 @@ MOUNT = Place(name="files_mount", default=Path("/srv/shared"), what="where the v
 BRICK = Place(
     name="files_brick", default=Path("/srv/glusterfs/shared/brick"), what="the node's copy of the volume", setting=True
 )
+GLUSTERD_DIRECTORY = Path("/var/lib/glusterd")
+"""Where glusterd stores its peers and volumes."""
 
 SPEC = ServiceSpec(
     service="files",

@@ -21,12 +21,12 @@ from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, QueryTimeout, run, unit_state
 from trivet.node.health.parallel import ASSEMBLY_SECONDS, run_parallel
 from trivet.node.services.files.facts import BrickHeal, FilesFacts, Peer
-from trivet.node.specs.files import BRICK, MOUNT, VOLUME
+from trivet.node.specs.files import BRICK, GLUSTERD_DIRECTORY, MOUNT, VOLUME
 
 UNIT = "glusterd.service"
 GLUSTER = "gluster"
 RUN_DIRECTORY = Path("/run/gluster")
-VOLUME_STORE = Path("/var/lib/glusterd/vols")
+VOLUME_STORE = GLUSTERD_DIRECTORY / "vols"
 CONNECTIONS = ".meta/graphs/active"
 """Where a GlusterFS mount exposes its translators. Those named ``…-client-…`` are its connections to bricks."""
 MARKS = ".trivet-health"
