@@ -230,6 +230,8 @@ releases:
       - '``trivet status`` reports a healthy environment from cached facts, with their
         age. Use ``--fresh`` to collect them again.'
       bugfixes:
+      - lab - installing Incus and other packages on this machine waits up to 10 minutes
+        for another apt, instead of failing.
       - database - a rollout or a restore no longer hangs when it stops a MariaDB that
         is still starting. It waits up to 60 s for the start, and then aborts it.
       - rabbitmq - a converge failed if one broker was stopped while the others ran.

@@ -26,6 +26,8 @@ POOL_SIZE = "60GiB"
 INCUS_DAEMON = Path("/usr/libexec/incus/incusd")
 LXCFS_MOUNT = Path("/var/lib/lxcfs")
 APT = Path("/etc/apt")
+APT_LOCK_SECONDS = 600
+APT_LOCK_POLL_SECONDS = 2.0
 BACKPORTS_LIST = APT / "sources.list.d" / "trivet-backports.sources"
 POOL_FOLDER = Path("/var/lib/trivet/pool")
 CGROUPS = Path("/sys/fs/cgroup")
@@ -111,14 +113,36 @@ def install_packages(progress: Progress, extra_packages: Sequence[str] = ()) -> 
     backports = debian_release() == debian.BOOKWORM.name
     if backports and missing_incus:
         _add_backports()
-    apt = {**os.environ, "DEBIAN_FRONTEND": "noninteractive"}
-    run(["apt-get", "update", "-q"], timeout=300, environment=apt)
-    base = ["apt-get", "install", "-y", "-q", "--no-install-recommends"]
+    apt_update()
     if missing:
-        with_services_off(lambda: run([*base, *missing], timeout=600, environment=apt))
+        with_services_off(lambda: apt_install(*missing))
     if missing_incus:
-        suite = ["-t", "bookworm-backports"] if backports else []
-        run([*base, *suite, *missing_incus], timeout=600, environment=apt)
+        apt_install(*(["-t", "bookworm-backports"] if backports else []), *missing_incus)
+
+
+def apt_update() -> None:
+    """Update the package lists. ``DPkg::Lock::Timeout`` does not apply to their lock, so retry while it is held."""
+    command = ["apt-get", "update", "-q"]
+    for _ in attempts(APT_LOCK_SECONDS, APT_LOCK_POLL_SECONDS):
+        try:
+            run(command, timeout=300, environment=_apt_environment())
+        except GridError as error:
+            if "Could not get lock" not in str(error):
+                raise
+            locked = error
+        else:
+            return
+    raise locked
+
+
+def apt_install(*arguments: str) -> None:
+    """Install packages. Waits for another apt: a new machine often runs one for its first upgrades."""
+    options = ["-y", "-q", "--no-install-recommends", f"-oDPkg::Lock::Timeout={APT_LOCK_SECONDS}"]
+    run(["apt-get", "install", *options, *arguments], timeout=APT_LOCK_SECONDS + 900, environment=_apt_environment())
+
+
+def _apt_environment() -> dict[str, str]:
+    return {**os.environ, "DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C"}
 
 
 def with_services_off(action: Callable[[], object]) -> None:

@@ -3,13 +3,12 @@
 
 from __future__ import annotations
 
-import os
 import shutil
 import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from trivet.containers.machine import CACHE_DIRECTORY, with_services_off
+from trivet.containers.machine import CACHE_DIRECTORY, apt_install, apt_update, with_services_off
 from trivet.containers.shell import run
 from trivet.paths import collection_root
 
@@ -24,10 +23,8 @@ def ensure_search_package(progress: Callable[[str], None], version: str) -> Path
     missing = [package for tool, package in BUILD_TOOLS.items() if shutil.which(tool) is None]
     if missing:
         progress("installing " + ", ".join(missing))
-        environment = {**os.environ, "DEBIAN_FRONTEND": "noninteractive"}
-        command = ["apt-get", "install", "-y", "-q", "--no-install-recommends", *missing]
-        run(["apt-get", "update", "-q"], timeout=300, environment=environment)
-        with_services_off(lambda: run(command, timeout=900, environment=environment))
+        apt_update()
+        with_services_off(lambda: apt_install(*missing))
     progress(f"building the OpenSearch {version} package from Maven Central, unless it is cached")
     command = [sys.executable, str(BUILD_SCRIPT), "--output", str(SEARCH_DIRECTORY), "--engine", "opensearch"]
     return Path(run([*command, "--version", version], timeout=1500).strip())
