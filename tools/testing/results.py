@@ -8,9 +8,11 @@ from __future__ import annotations
 
 import argparse
 import csv
+import os
 import re
 import subprocess
 import sys
+import time
 from collections.abc import Iterator, Mapping
 from dataclasses import astuple, dataclass, fields
 from datetime import UTC, datetime
@@ -22,9 +24,14 @@ from pathlib import Path
 FILE = Path("tests/results.tsv")
 PASSED, FAILED = "passed", "failed"
 MAX_NEXT_SECONDS = 1800
-"""CI runs ``next`` after the usual parts, within a time limit. Longer pieces are left to ``stale``."""
+"""Longer pieces are left to ``stale``."""
+DEADLINE_VARIABLE = "TRIVET_TEST_DEADLINE"
+"""The Unix time by which ``next`` should end. CI runs it after the usual parts, within a time limit."""
+SLOWDOWN = 1.6
+"""How much longer than last time a piece may take, on a slower machine or without a cached lab."""
 NEVER_COVERED = (
     str(FILE),
+    ".ci/*",
     "*.md",
     "docs/*",
     "benchmarks/*",
@@ -153,6 +160,15 @@ def by_urgency(folders: Mapping[str, str]) -> list[tuple[str, State]]:
     return sorted(states, key=lambda item: (item[1], results[item[0]].finished if item[0] in results else ""))
 
 
+def next_piece(folders: Mapping[str, str]) -> str:
+    """Return the most urgent piece that fits in the time left, or the shortest if none does."""
+    limit: float = MAX_NEXT_SECONDS
+    if deadline := os.environ.get(DEADLINE_VARIABLE):
+        limit = min(limit, (int(deadline) - time.time()) / SLOWDOWN)
+    seconds = {piece: int(result.seconds) for piece, result in read().items()}
+    return min((piece for piece, _ in by_urgency(folders)), key=lambda piece: max(seconds.get(piece, 0), limit))
+
+
 def print_status(folders: Mapping[str, str]) -> bool:
     """Print the recorded results, and return whether every piece has passed."""
     results = {piece: result for piece, result in read().items() if piece in folders}
@@ -196,8 +212,7 @@ def main() -> int:
         case "status":
             return 0 if print_status(directories) else 1
         case "next":
-            too_long = {piece for piece, result in read().items() if int(result.seconds) > MAX_NEXT_SECONDS}
-            print(min((piece for piece, _ in by_urgency(directories)), key=too_long.__contains__))
+            print(next_piece(directories))
         case "stale":
             print(*(piece for piece, piece_state in by_urgency(directories) if piece_state is not State.CURRENT))
         case "commit":

@@ -116,6 +116,15 @@ def test_next_skips_a_piece_that_is_too_long_for_ci(repository):
     assert repository.test("next") == 0 and repository.pieces == ["b/1"]
 
 
+@pytest.mark.parametrize(("seconds_left", "expected"), [(2000, "a/1"), (1100, "b/1"), (-60, "c/1")])
+def test_next_selects_a_piece_that_ends_before_the_deadline(repository, seconds_left, expected):
+    rows = "a/1\tHEAD\tfailed\t1000\t2020\nb/1\tHEAD\tpassed\t500\t2021\nc/1\tHEAD\tpassed\t100\t2022\n"
+    repository.write("tests/results.tsv", FILES["tests/results.tsv"] + rows)
+    repository.commit()
+    deadline = str(int(time.time()) + seconds_left)
+    assert repository.test("next", TRIVET_TEST_DEADLINE=deadline) == 0 and repository.pieces == [expected]
+
+
 def test_a_result_of_an_unknown_commit_is_stale(repository):
     repository.write("tests/results.tsv", FILES["tests/results.tsv"] + "a/1\t0123456789\tpassed\t1\t2020\n")
     assert repository.test("--status") == 1 and re.search(r"a/1 .* code changed since", repository.output)
