@@ -125,6 +125,14 @@ def test_next_selects_a_piece_that_ends_before_the_deadline(repository, seconds_
     assert repository.test("next", TRIVET_TEST_DEADLINE=deadline) == 0 and repository.pieces == [expected]
 
 
+@pytest.mark.parametrize(("seconds_left", "last"), [(3600, "cluster"), (-60, "resize")])
+def test_all_reports_the_parts_that_would_miss_the_deadline(repository, seconds_left, last):
+    repository.write("tests/parts", FILES["tests/parts"] + "need() { :; }\n")
+    assert repository.test("all", TRIVET_TEST_DEADLINE=str(int(time.time()) + seconds_left)) == 0
+    assert repository.pieces[-1] == last and "templates" in repository.pieces
+    assert ("default" not in repository.pieces) is ("=== not run" in repository.output) is (last == "resize")
+
+
 def test_a_result_of_an_unknown_commit_is_stale(repository):
     repository.write("tests/results.tsv", FILES["tests/results.tsv"] + "a/1\t0123456789\tpassed\t1\t2020\n")
     assert repository.test("--status") == 1 and re.search(r"a/1 .* code changed since", repository.output)
