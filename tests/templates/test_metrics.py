@@ -146,7 +146,9 @@ def test_fatal_errors_are_grouped_and_have_no_arguments(reader: Reader, visited:
     memory, thrown = reader.errors(900)["errors"]
     assert memory["message"].startswith("Allowed memory size") and memory["request"] == visited["/hog"]
     assert (thrown["kind"], thrown["count"], thrown["message"]) == ("DomainException", 2, "no <b>luck</b> \ufffd")
-    assert thrown["stack"][0].startswith("Shop\\pay /srv/store/pub/index.php(") and "4111" not in json.dumps(thrown)
+    assert thrown["stack"][0].startswith("Shop\\pay /srv/store/pub/index.php(")
+    # PHP truncates an argument to 15 characters. A much shorter prefix could occur in a timestamp.
+    assert "411111111111111" not in json.dumps(thrown)
 
 
 def test_a_request_is_followed_from_nginx_to_its_statement(reader: Reader, visited: dict[str, str]) -> None:
