@@ -27,7 +27,7 @@ MAX_NEXT_SECONDS = 1800
 """Longer pieces are left to ``stale``."""
 DEADLINE_VARIABLE = "TRIVET_TEST_DEADLINE"
 """The Unix time by which ``next`` should end. CI runs it after the usual parts, within a time limit."""
-SLOWDOWN = 1.6
+SLOWDOWN = 2
 """How much longer than last time a piece may take, on a slower machine or without a cached lab."""
 NEVER_COVERED = (
     str(FILE),
@@ -161,12 +161,12 @@ def by_urgency(folders: Mapping[str, str]) -> list[tuple[str, State]]:
 
 
 def next_piece(folders: Mapping[str, str]) -> str:
-    """Return the most urgent piece that fits in the time left, or the shortest if none does."""
+    """Return the most urgent piece that fits in the time left, or an empty string if none does."""
     limit: float = MAX_NEXT_SECONDS
     if deadline := os.environ.get(DEADLINE_VARIABLE):
         limit = min(limit, (int(deadline) - time.time()) / SLOWDOWN)
     seconds = {piece: int(result.seconds) for piece, result in read().items()}
-    return min((piece for piece, _ in by_urgency(folders)), key=lambda piece: max(seconds.get(piece, 0), limit))
+    return next((piece for piece, _ in by_urgency(folders) if seconds.get(piece, 0) <= limit), "")
 
 
 def print_status(folders: Mapping[str, str]) -> bool:

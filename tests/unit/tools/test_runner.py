@@ -45,7 +45,7 @@ class Repository:
         self.root = root
         for name, text in FILES.items():
             self.write(name, text)
-        for name in ("bin/test", "tools/testing/results.py"):
+        for name in ("bin/test", "tools/testing/results.py", "tools/testing/schedule"):
             shutil.copy(collection_root() / name, root / name)
         self.git("init", "--quiet")
         self.commit()
@@ -116,21 +116,43 @@ def test_next_skips_a_piece_that_is_too_long_for_ci(repository):
     assert repository.test("next") == 0 and repository.pieces == ["b/1"]
 
 
-@pytest.mark.parametrize(("seconds_left", "expected"), [(2000, "a/1"), (1100, "b/1"), (-60, "c/1")])
+@pytest.mark.parametrize(("seconds_left", "expected"), [(2100, ["a/1"]), (1100, ["b/1"]), (150, []), (-60, [])])
 def test_next_selects_a_piece_that_ends_before_the_deadline(repository, seconds_left, expected):
     rows = "a/1\tHEAD\tfailed\t1000\t2020\nb/1\tHEAD\tpassed\t500\t2021\nc/1\tHEAD\tpassed\t100\t2022\n"
     repository.write("tests/results.tsv", FILES["tests/results.tsv"] + rows)
     repository.commit()
     deadline = str(int(time.time()) + seconds_left)
-    assert repository.test("next", TRIVET_TEST_DEADLINE=deadline) == 0 and repository.pieces == [expected]
+    assert repository.test("next", TRIVET_TEST_DEADLINE=deadline) == 0 and repository.pieces == expected
+    assert ("TRIVET_TEST_DEADLINE: next" in repository.output) is (not expected)
 
 
-@pytest.mark.parametrize(("seconds_left", "last"), [(3600, "cluster"), (-60, "resize")])
-def test_all_reports_the_parts_that_would_miss_the_deadline(repository, seconds_left, last):
+@pytest.mark.parametrize(
+    ("quick_seconds", "parallel_seconds", "expected"),
+    [
+        (600, 1000, ["default", "branch", "cluster", "a/1"]),
+        (1077, 1813, ["default", "branch", "resize"]),
+        (1077, 2500, ["default", "resize"]),
+        (1537, 0, ["branch", "resize"]),
+        (6000, 0, ["resize"]),
+    ],
+)
+def test_all_runs_the_parts_that_fit_and_reports_the_others(repository, quick_seconds, parallel_seconds, expected):
+    # `need` is called once in `quick`, and once before the parallel parts. Here it advances the shell's clock.
+    clock = f"step={quick_seconds}\nneed() {{ SECONDS=$((SECONDS + step)) step={parallel_seconds}; }}\n"
+    repository.write("tests/parts", FILES["tests/parts"] + clock)
+    assert repository.test("all", "next", TRIVET_TEST_DEADLINE=str(int(time.time()) + 87 * 60)) == 0
+    optional = {"default": "default", "branch": "branch", "cluster": "cluster", "a/1": "next"}
+    assert "templates" in repository.pieces
+    assert [piece for piece in repository.pieces if piece in (*optional, "resize")] == expected
+    reported = set(re.findall(r"=== not run, because of TRIVET_TEST_DEADLINE: (\w+)", repository.output))
+    assert reported == {name for piece, name in optional.items() if piece not in expected}
+
+
+@pytest.mark.parametrize("part", ["unit", "default", "stores", "branch", "cluster"])
+def test_all_fails_if_a_part_fails(repository, part):
     repository.write("tests/parts", FILES["tests/parts"] + "need() { :; }\n")
-    assert repository.test("all", TRIVET_TEST_DEADLINE=str(int(time.time()) + seconds_left)) == 0
-    assert repository.pieces[-1] == last and "templates" in repository.pieces
-    assert ("default" not in repository.pieces) is ("=== not run" in repository.output) is (last == "resize")
+    repository.write(f".cache/fail-{part}")
+    assert repository.test("all", "next") == 1 and "a/1" not in repository.pieces
 
 
 def test_a_result_of_an_unknown_commit_is_stale(repository):
