@@ -27,8 +27,12 @@ MAX_NEXT_SECONDS = 1800
 """Longer pieces are left to ``stale``."""
 DEADLINE_VARIABLE = "TRIVET_TEST_DEADLINE"
 """The Unix time by which ``next`` should end. CI runs it after the usual parts, within a time limit."""
-SLOWDOWN = 2
-"""How much longer than last time a piece may take, on a slower machine or without a cached lab."""
+SLOWDOWN = 1.5
+"""How much longer than last time a piece may take, on a slower machine."""
+LAB_SECONDS = 720
+"""The time to build the largest lab. A recorded duration does not include it if the lab was cached."""
+DEFAULT_SECONDS = 900
+"""The minimum estimate for a piece that has not passed: a failed run may have ended early."""
 NEVER_COVERED = (
     str(FILE),
     ".ci/*",
@@ -160,13 +164,20 @@ def by_urgency(folders: Mapping[str, str]) -> list[tuple[str, State]]:
     return sorted(states, key=lambda item: (item[1], results[item[0]].finished if item[0] in results else ""))
 
 
+def estimated_seconds(result: Result | None) -> int:
+    """Return the expected duration of a piece, given its last result."""
+    if result is None:
+        return DEFAULT_SECONDS
+    return max(int(result.seconds), 0 if result.result == PASSED else DEFAULT_SECONDS)
+
+
 def next_piece(folders: Mapping[str, str]) -> str:
     """Return the most urgent piece that fits in the time left, or an empty string if none does."""
     limit: float = MAX_NEXT_SECONDS
     if deadline := os.environ.get(DEADLINE_VARIABLE):
-        limit = min(limit, (int(deadline) - time.time()) / SLOWDOWN)
-    seconds = {piece: int(result.seconds) for piece, result in read().items()}
-    return next((piece for piece, _ in by_urgency(folders) if seconds.get(piece, 0) <= limit), "")
+        limit = min(limit, (int(deadline) - time.time() - LAB_SECONDS) / SLOWDOWN)
+    results = read()
+    return next((piece for piece, _ in by_urgency(folders) if estimated_seconds(results.get(piece)) <= limit), "")
 
 
 def print_status(folders: Mapping[str, str]) -> bool:

@@ -116,9 +116,11 @@ def test_next_skips_a_piece_that_is_too_long_for_ci(repository):
     assert repository.test("next") == 0 and repository.pieces == ["b/1"]
 
 
-@pytest.mark.parametrize(("seconds_left", "expected"), [(2100, ["a/1"]), (1100, ["b/1"]), (150, []), (-60, [])])
+@pytest.mark.parametrize(
+    ("seconds_left", "expected"), [(2200, ["a/1"]), (1600, ["b/1"]), (1000, ["c/1"]), (800, []), (-60, [])]
+)
 def test_next_selects_a_piece_that_ends_before_the_deadline(repository, seconds_left, expected):
-    rows = "a/1\tHEAD\tfailed\t1000\t2020\nb/1\tHEAD\tpassed\t500\t2021\nc/1\tHEAD\tpassed\t100\t2022\n"
+    rows = "a/1\tHEAD\tfailed\t10\t2020\nb/1\tHEAD\tpassed\t500\t2021\nc/1\tHEAD\tpassed\t100\t2022\n"
     repository.write("tests/results.tsv", FILES["tests/results.tsv"] + rows)
     repository.commit()
     deadline = str(int(time.time()) + seconds_left)
