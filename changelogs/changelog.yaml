@@ -285,6 +285,8 @@ releases:
         wait for up to 60 s instead of getting 503.
       - lab - no longer deletes a foreign container whose name it needs, or uses the
         backup repository of the inventory that it copies.
+      - lab - in a rolling change, a node keeps its CPU priority until its gateway address
+        has moved. Other load on the machine could reset its connections.
       - logs - ``--follow`` shows the lines of later deploys. Shared logs are printed
         once, and merging respects time zones.
       - network - a restart of systemd-networkd keeps the mesh and the gateway address.

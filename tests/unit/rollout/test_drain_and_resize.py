@@ -10,7 +10,7 @@ import pytest
 from tests.unit.environments import environment
 from tests.unit.rollout.simulation import change_of
 from trivet.changes.rollout import steps as steps_module
-from trivet.changes.rollout.change import Kind
+from trivet.changes.rollout.change import TAKE_OUT_STEPS, Kind
 from trivet.changes.rollout.steps import NodeSteps
 from trivet.errors import ChangeHalted
 from trivet.model.size import Size
@@ -59,6 +59,20 @@ def test_only_the_node_is_drained():
 def test_a_drain_halts_while_any_proxy_uses_the_node(busy):
     with pytest.raises(ChangeHalted, match=f"{busy}: 3 connections"):
         steps(Agents(busy)).drain()
+
+
+def test_a_lab_node_keeps_its_cpu_priority_while_clients_use_it(monkeypatch):
+    """A node that waits for CPU misses VRRP advertisements. Its address then moves, which resets connections."""
+    log, shop = Mock(), environment()
+    monkeypatch.setattr(steps_module, "GatewayMove", lambda *_: log)
+    monkeypatch.setattr(steps_module, "AgentLifecycle", lambda *_: log)
+    monkeypatch.setattr(steps_module, "enabled_hooks", lambda _environment: {})
+    agents = Agents()
+    agents.set_session_enabled = Mock()
+    node_steps = NodeSteps(shop, agents, None, shop.node(NODE), change_of(Kind.RESIZE), "us", print, log)
+    for step in TAKE_OUT_STEPS[1:]:
+        node_steps.apply(step)
+    assert [name for name, *_ in log.method_calls] == ["leave", "settle", "lower_node_priority", "attempt"]
 
 
 def test_a_resize_allows_for_the_memory_of_the_kernel():

@@ -194,7 +194,6 @@ class NodeSteps:
                 *self._wait_command("--idle-in", backends), timeout=SETTLE_SECONDS + 15
             )
         self._check_all_done(responses, f"every proxy to drain {self._node.name}")
-        self._priorities.lower_node_priority(self._node.name)
 
     def _wait_command(
         self, condition: str, backends: Sequence[str], seconds: float = SETTLE_SECONDS
@@ -216,6 +215,8 @@ class NodeSteps:
     def stop(self) -> None:
         """Stop the node's services once it no longer forwards traffic."""
         self._gateway.settle(self._node)
+        # Until here clients use the node, and waiting for CPU could move its address and reset their connections.
+        self._priorities.lower_node_priority(self._node.name)
         for hooks in self._hooks_of(BEFORE_STOP_SERVICES):
             hooks.before_stop(self._context)
         if not self._by_agent.attempt("stop"):
@@ -362,7 +363,7 @@ class NodeSteps:
     def bring_back(self) -> None:
         """Warm up and undrain all but the late-starting services, and wait until the node receives traffic."""
         services = [service for service in self._hooks if service not in LATE_SERVICES]
-        # At the low priority of a drained node, a warm-up could take minutes.
+        # At the low priority set by `stop`, a warm-up could take minutes.
         self._priorities.restore_node_priority(self._node.name)
         for hooks in self._hooks_of(services):
             hooks.warm(self._context)
