@@ -67,6 +67,9 @@ def test_resumes_after_machine_provider_and_service_failures(
     """One fault at each node of a rollout. Each is fixed manually, and the rollout is resumed."""
 
     def work() -> None:
+        # Before the rollout starts: it changes the containers' settings too, and Incus refuses concurrent changes.
+        for node in lab.nodes:
+            incus("config", "set", node.name, "raw.lxc=lxc.mount.entry = /nonexistent mnt none bind 0 0")
         run = Run("upscale", lab.name, "--size", size, "--yes")
         does_not_boot(run)
         run = Run("rollout", "resume", lab.name, environment={"PATH": failing_provider(tmp_path)})
@@ -77,10 +80,10 @@ def test_resumes_after_machine_provider_and_service_failures(
         assert run.ended() == 0, run.error
 
     def does_not_boot(run: Run) -> None:
-        node = run.until("step begins", step="stop")["node"]
-        incus("config", "set", node, "raw.lxc=lxc.mount.entry = /nonexistent mnt none bind 0 0")
-        halted(run, f"{node}: resize: ")
-        incus("config", "unset", node, "raw.lxc")
+        first = run.until("step begins", step="stop")["node"]
+        halted(run, f"{first}: resize: ")
+        for node in lab.nodes:
+            incus("config", "unset", node.name, "raw.lxc")
 
     def fails_half_way(run: Run) -> None:
         node = run.until("step begins", step="hand over")["node"]
