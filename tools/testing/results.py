@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import argparse
+import ast
 import csv
 import os
 import re
@@ -53,6 +54,7 @@ ONLY_COVERED_BY = {
 }
 """Product code that only one command runs, and the directories of the long tests that use this command."""
 TEST_FILES = "*/test_*.py"
+PIECE_MARK = re.compile(r"pytest\.mark\.piece\(number=(\d+)\)")
 MODULE = re.compile(r"\b(tests(?:\.\w+)*)(?: import (\([^)]*|.*))?")
 
 
@@ -143,6 +145,29 @@ def covers(folder: str, path: str) -> bool:
     return not any(fnmatch(path, pattern) for pattern in (TEST_FILES, *NEVER_COVERED))
 
 
+def piece_numbers(source: str) -> set[str]:
+    """Return the numbers of the pieces that have tests in a test file. A test without a mark belongs to piece 1."""
+    numbers = set(PIECE_MARK.findall(source))
+    if re.search(rf"^pytestmark = .*{PIECE_MARK.pattern}", source, re.MULTILINE):
+        return numbers
+    for node in ast.walk(ast.parse(source)):
+        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef) and node.name.startswith("test"):
+            marked = any(PIECE_MARK.fullmatch(ast.unparse(decorator)) for decorator in node.decorator_list)
+            numbers |= set() if marked else {"1"}
+    return numbers
+
+
+def belongs_to_other_pieces(piece: str, folder: str, path: str) -> bool:
+    """Return whether a file contains only tests of other pieces, and no other module imports it."""
+    if not fnmatch(path, f"tests/{TEST_FILES}") or not (file := Path(path)).is_file():
+        return False
+    source = file.read_text(encoding="utf-8")
+    numbers = piece_numbers(source)
+    if not numbers or piece.rpartition("/")[2] in numbers or "every_piece" in source:
+        return False
+    return not any(file in mentioned_modules(other) for other in helpers_of(folder) - {file})
+
+
 def state(result: Result | None, folder: str) -> State:
     """Return the state of a piece, given its last result and the changes since then."""
     if result is None:
@@ -151,7 +176,9 @@ def state(result: Result | None, folder: str) -> State:
         return State.FAILED
     if (changed := changed_since(result.commit)) is None:
         return State.CODE_CHANGED
-    covered = [path for path in changed if covers(folder, path)]
+    covered = [
+        path for path in changed if covers(folder, path) and not belongs_to_other_pieces(result.piece, folder, path)
+    ]
     if any(path.startswith(f"{folder}/") for path in covered):
         return State.TESTS_CHANGED
     return State.CODE_CHANGED if covered else State.CURRENT

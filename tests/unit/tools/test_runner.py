@@ -221,3 +221,36 @@ def test_which_files_make_a_result_stale(path, expected):
 def test_the_code_of_one_command_makes_only_its_tests_stale(folder):
     assert covers(folder, "src/trivet/changes/grow/steps.py") is (folder != "tests/push")
     assert covers(folder, "src/trivet/changes/rollout/steps.py")
+
+
+MARKED = "@pytest.mark.piece(number=2)\ndef test_marked(): ...\n"
+
+
+@pytest.mark.parametrize(
+    ("changed", "other", "expected"),
+    [
+        (MARKED, "", ["a/2"]),
+        ("pytestmark = [pytest.mark.piece(number=3)]\ndef test_one(): ...\n", "", ["a/3"]),
+        ("def test_one(): ...\n", "", ["a/1"]),
+        (MARKED + "class TestMore:\n    def test_one(self): ...\n", "", ["a/1", "a/2"]),
+        ("@parametrize([param(marks=pytest.mark.piece(number=2)), 1])\ndef test_one(): ...\n", "", ["a/1", "a/2"]),
+        ("@pytest.mark.every_piece\ndef test_one(): ...\n", "", ["a/1", "a/2", "a/3"]),
+        (MARKED, "from tests.a.test_changed import helper\n", ["a/1", "a/2", "a/3"]),
+        (None, "", ["a/1", "a/2", "a/3"]),
+    ],
+    ids=["marked", "marked-module", "unmarked", "mixed", "marked-parameter", "every-piece", "imported", "deleted"],
+)
+def test_a_changed_test_file_makes_only_its_pieces_stale(repository, changed, other, expected):
+    repository.write("tests/parts", FILES["tests/parts"].replace("b/1 c/1", "a/2 a/3"))
+    repository.write("tests/a/test_changed.py", MARKED + "# before\n")
+    repository.write("tests/a/test_other.py", other)
+    repository.commit()
+    repository.git("tag", "tested")
+    rows = [f"a/{number}\ttested\tpassed\t1\t2020-01-01T00:00:00Z\n" for number in (1, 2, 3)]
+    repository.write("tests/results.tsv", FILES["tests/results.tsv"] + "".join(rows))
+    if changed is None:
+        (repository.root / "tests/a/test_changed.py").unlink()
+    else:
+        repository.write("tests/a/test_changed.py", changed)
+    repository.commit()
+    assert repository.test("stale") == 0 and repository.pieces == expected
