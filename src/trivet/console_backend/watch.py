@@ -84,14 +84,15 @@ class Watch:
     def query(self, method: str, *arguments: str | int, cached: bool = True) -> Data:
         """Call a method of the reader. Only one query at a time reaches the nodes, and results are cached briefly."""
         if (reader := self._reader) is None or not self._query_lock.acquire(timeout=QUERY_LOCK_SECONDS):
-            raise Refused(HTTPStatus.SERVICE_UNAVAILABLE, "the nodes cannot be queried right now", "reload the page")
+            raise _unavailable()
         try:
             self._query_cache = {
                 key: old for key, old in self._query_cache.items() if time.time() - old.at < QUERY_CACHE_SECONDS
             }
             if (question := (method, *arguments)) not in self._query_cache or not cached:
                 self.looks += 1
-                self._query_cache[question] = Reading(getattr(reader, method)(*arguments), at=time.time())
+                value = self._call_while_open(reader, method, *arguments)
+                self._query_cache[question] = Reading(value, at=time.time())
             return dict(self._query_cache[question].value)
         finally:
             self._query_lock.release()
@@ -108,7 +109,6 @@ class Watch:
     def _run(self) -> None:
         while not self._closed.is_set():
             failed = _reading(self._watch)
-            self._reader = None
             if failed.error:
                 self._readings["status"] = failed
                 self._outdated.add("status")
@@ -119,10 +119,21 @@ class Watch:
             self._readings["about"] = Reading(reader.read("about"), at=time.time())
             self._reader = reader
             ends = time.monotonic() + REOPEN_SECONDS
-            while time.monotonic() < ends and not reader.outdated():
-                self._poll_due(reader)
-                if self._closed.wait(TICK_SECONDS):
-                    return
+            try:
+                while time.monotonic() < ends and not reader.outdated():
+                    self._poll_due(reader)
+                    if self._closed.wait(TICK_SECONDS):
+                        return
+            finally:
+                self._reader = None
+
+    def _call_while_open(self, reader: ClusterReader, method: str, *arguments: str | int) -> Any:
+        """Call a method of the reader. If the reader closes meanwhile, neither its result nor its error is valid."""
+        try:
+            return getattr(reader, method)(*arguments)
+        finally:
+            if reader is not self._reader:
+                raise _unavailable()
 
     def _poll_due(self, reader: ClusterReader) -> None:
         for topic, (watched, idle) in POLL_INTERVALS.items():
@@ -144,7 +155,11 @@ class Watch:
         self.looks += 1
         self._outdated.discard(topic)
         before = self._readings.get(topic)
-        now = self._readings[topic] = _reading(partial(reader.read, topic))
+        now = _reading(partial(self._call_while_open, reader, "read", topic))
+        if reader is not self._reader:
+            self._outdated.add(topic)
+            return
+        self._readings[topic] = now
         if topic == "runs" and before and (states := _states(now)) != _states(before):
             self._journals = {run: item for run, item in self._journals.items() if run in states}
             self.refresh()
@@ -166,6 +181,10 @@ class Watches:
     def close(self) -> None:
         for watch in list(self._all.values()):
             watch.close()
+
+
+def _unavailable() -> Refused:
+    return Refused(HTTPStatus.SERVICE_UNAVAILABLE, "the nodes cannot be queried right now", "reload the page")
 
 
 def _states(runs: Reading) -> dict[str, str]:

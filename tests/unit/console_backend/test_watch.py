@@ -7,12 +7,14 @@ import threading
 import time
 from collections import Counter
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, nullcontext
 from typing import Any
 
 import pytest
 
 from trivet.console_backend import watch
+from trivet.console_backend.wire import Refused
 from trivet.errors import InputError, RemoteError
 
 
@@ -67,3 +69,75 @@ def test_reports_a_missing_inventory_and_reads_it_later(monkeypatch: pytest.Monk
         until(lambda: watching.last("status").error == "there is no inventory")
         sight.store.set()
         until(lambda: watching.last("status").value)
+
+
+class ClosingReader(Counted):
+    """A reader whose queries of backups and guard rules last until it closes, and then end as ``ending`` does."""
+
+    def __init__(self, ending):
+        super().__init__()
+        self.ending = ending
+        self.changed, self.closed = threading.Event(), threading.Event()
+
+    def outdated(self):
+        return self.changed.is_set()
+
+    def close(self):
+        self.closed.set()
+
+    def guard_rules(self):
+        return self.read("guard")
+
+    def read(self, topic):
+        if topic not in ("backups", "guard"):
+            return super().read(topic)
+        self.asked[topic] += 1
+        assert self.closed.wait(30)
+        return self.ending()
+
+
+def fail_after_shutdown():
+    raise RuntimeError("cannot schedule new futures after shutdown")
+
+
+def fail_to_connect():
+    raise RemoteError("the connection was closed")
+
+
+@pytest.fixture(params=[fail_after_shutdown, fail_to_connect, dict], ids=["crash", "error", "incomplete"])
+def first_reader(request, monkeypatch):
+    monkeypatch.setattr(watch, "TICK_SECONDS", 0.001)
+    return ClosingReader(request.param)
+
+
+def test_a_poll_that_a_reload_interrupts_is_repeated(first_reader, caplog):
+    second = Counted()
+    readers = iter([closing(first_reader), nullcontext(second)])
+    with closing(watch.Watch("live", lambda name: next(readers))) as watching:
+        until(lambda: first_reader.asked["backups"])
+        first_reader.changed.set()
+        until(lambda: second.asked["backups"])
+        assert watching.last("backups") == watch.Reading()
+        second.store.set()
+        until(lambda: watching.last("backups").value == {"topic": "backups"})
+    assert not caplog.records
+
+
+def test_a_query_that_a_reload_interrupts_is_refused(first_reader):
+    readers = iter([closing(first_reader), nullcontext(Counted())])
+    with closing(watch.Watch("live", lambda name: next(readers))) as watching, ThreadPoolExecutor() as pool:
+        until(lambda: first_reader.asked["backups"])
+        query = pool.submit(watching.query, "guard_rules")
+        until(lambda: first_reader.asked["guard"])
+        first_reader.changed.set()
+        with pytest.raises(Refused) as refused:
+            query.result()
+    assert refused.value.status == 503
+
+
+def test_stopping_during_a_poll_logs_no_error(first_reader, caplog):
+    threads = set(threading.enumerate())
+    with closing(watch.Watch("live", lambda name: closing(first_reader))):
+        until(lambda: first_reader.asked["backups"])
+    until(lambda: set(threading.enumerate()) <= threads)
+    assert not caplog.records
