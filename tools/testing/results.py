@@ -49,10 +49,11 @@ NEVER_COVERED = (
 )
 COVERED_BY_ALL = ("docs/examples/*", "molecule/shared/*", "tests/applications/*")
 ONLY_COVERED_BY = {
-    "src/trivet/changes/grow/*": ("tests/grow", "tests/hetzner"),
-    "playbooks/grow/*": ("tests/grow", "tests/hetzner"),
+    "src/trivet/changes/grow/*": ("grow/*", "hetzner/*"),
+    "playbooks/grow/*": ("grow/*", "hetzner/*"),
+    "src/trivet/console_backend/watch.py": ("console-lab/*", "features/[127]", "third-parties/*"),
 }
-"""Product code that only one command runs, and the directories of the long tests that use this command."""
+"""Product code that only one command runs, and the pieces that use this command."""
 TEST_FILES = "*/test_*.py"
 PIECE_MARK = re.compile(r"pytest\.mark\.piece\(number=(\d+)\)")
 MODULE = re.compile(r"\b(tests(?:\.\w+)*)(?: import (\([^)]*|.*))?")
@@ -139,9 +140,6 @@ def covers(folder: str, path: str) -> bool:
         return True
     if fnmatch(path, "tests/*.py"):
         return Path(path) in helpers_of(folder)
-    for pattern, folders in ONLY_COVERED_BY.items():
-        if fnmatch(path, pattern):
-            return folder in folders
     return not any(fnmatch(path, pattern) for pattern in (TEST_FILES, *NEVER_COVERED))
 
 
@@ -158,7 +156,10 @@ def piece_numbers(source: str) -> set[str]:
 
 
 def belongs_to_other_pieces(piece: str, folder: str, path: str) -> bool:
-    """Return whether a file contains only tests of other pieces, and no other module imports it."""
+    """Return whether a file is code that only other pieces run, or tests of other pieces that no module imports."""
+    for pattern, pieces in ONLY_COVERED_BY.items():
+        if fnmatch(path, pattern):
+            return not any(fnmatch(piece, name) for name in pieces)
     if not fnmatch(path, f"tests/{TEST_FILES}") or not (file := Path(path)).is_file():
         return False
     source = file.read_text(encoding="utf-8")

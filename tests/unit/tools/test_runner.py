@@ -13,7 +13,7 @@ import time
 from pathlib import Path
 
 import pytest
-from testing.results import covers
+from testing.results import belongs_to_other_pieces, covers, piece_numbers
 
 from trivet.paths import collection_root
 
@@ -217,10 +217,24 @@ def test_which_files_make_a_result_stale(path, expected):
     assert covers("tests/push", path) is expected
 
 
-@pytest.mark.parametrize("folder", ["tests/grow", "tests/hetzner", "tests/push"])
-def test_the_code_of_one_command_makes_only_its_tests_stale(folder):
-    assert covers(folder, "src/trivet/changes/grow/steps.py") is (folder != "tests/push")
-    assert covers(folder, "src/trivet/changes/rollout/steps.py")
+@pytest.mark.parametrize("part", ["grow", "hetzner", "push"])
+def test_the_code_of_one_command_makes_only_its_tests_stale(part):
+    piece, folder = f"{part}/1", f"tests/{part}"
+    assert belongs_to_other_pieces(piece, folder, "src/trivet/changes/grow/steps.py") is (part == "push")
+    assert not belongs_to_other_pieces(piece, folder, "src/trivet/changes/rollout/steps.py")
+
+
+CONSOLE_POLLING = "src/trivet/console_backend/watch.py"
+
+
+def test_console_polling_makes_every_piece_that_starts_a_console_stale():
+    files = [file for file in collection_root().glob("tests/*/*.py") if file.parent.name not in ("unit", "console")]
+    users = [file for file in files if re.search(r"\bConsole\(|grid_console", file.read_text())]
+    assert users
+    for file in users:
+        for number in piece_numbers(file.read_text()):
+            piece = f"{file.parent.name.replace('_', '-')}/{number}"
+            assert not belongs_to_other_pieces(piece, f"tests/{file.parent.name}", CONSOLE_POLLING), file
 
 
 MARKED = "@pytest.mark.piece(number=2)\ndef test_marked(): ...\n"
