@@ -34,6 +34,7 @@ class Engine:
     def __init__(self) -> None:
         self.health = (200, {"timed_out": False})
         self.search = 200
+        self.create_error = ""
         self.indices: dict[str, Any] = {}
         self.made: dict[str, Any] = {}
         self.documents = 0
@@ -60,8 +61,10 @@ class Engine:
             return 200, {}
         if method == "PUT":
             if index in self.indices:
-                return 400, {"error": "resource_already_exists_exception"}
+                return 400, {"error": {"type": "resource_already_exists_exception"}}
             self.indices[index] = self.made[index] = json.loads(body)
+            if self.create_error:
+                return 400, {"error": {"type": self.create_error, "reason": "the engine's reason"}}
         elif self.indices.pop(index, None) is None:
             return 404, {"status": 404}
         return 200, {"acknowledged": True}
@@ -153,6 +156,19 @@ def test_recreates_the_index_of_a_killed_run(engine: Engine) -> None:
     run("warm")
     assert engine.documents == 3
     assert not engine.indices
+
+
+def test_warms_up_if_a_request_that_timed_out_created_the_index(engine: Engine) -> None:
+    engine.create_error = "resource_already_exists_exception"
+    assert run("warm")["searches"] == search.WARM_SEARCHES
+    assert not engine.indices
+
+
+def test_another_refusal_to_create_the_index_is_an_error(engine: Engine) -> None:
+    engine.create_error = "validation_exception"
+    with pytest.raises(AgentError, match="cannot create the index trivet-warm: the engine's reason"):
+        run("warm")
+    assert engine.documents == 0
 
 
 def test_late_replica_is_reported_and_the_search_still_runs(engine: Engine) -> None:

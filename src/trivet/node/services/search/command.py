@@ -23,6 +23,7 @@ INDEX_ALLOCATION = "index.routing.allocation.enable"
 TIMED_OUT = 408
 """Returned by the cluster health API when the requested state is not reached in time."""
 CREATED = 201
+BAD_REQUEST = 400
 NOT_FOUND = 404
 ALLOCATION_SECONDS = 3600.0
 SPREAD_SECONDS = 60.0
@@ -186,7 +187,10 @@ def _create_warm_index(config: Mapping[str, Any]) -> None:
     }
     fields = {"name": {"type": "text"}, "kind": {"type": "keyword"}, "price": {"type": "double"}}
     definition = {"settings": {"index": index}, "mappings": {"properties": fields}}
-    request(config, "PUT", f"/{WARM_INDEX}", definition, seconds=WARM_TIMEOUT_SECONDS)
+    response = request(config, "PUT", f"/{WARM_INDEX}", definition, (BAD_REQUEST,), WARM_TIMEOUT_SECONDS)
+    # After a timeout the request goes to another node, although the first may have created the index.
+    if "error" in response and response["error"]["type"] != "resource_already_exists_exception":
+        raise AgentError(f"cannot create the index {WARM_INDEX}: {response['error']['reason']}")
     for number, name in enumerate(("red wool scarf", "blue cotton shirt", "green linen shirt"), start=1):
         document = {"name": name, "kind": name.split()[-1], "price": 10.0 * number}
         path = f"/{WARM_INDEX}/_doc/{number}?refresh=true"
