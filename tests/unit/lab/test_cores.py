@@ -6,6 +6,7 @@ from __future__ import annotations
 import os
 import time
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -127,6 +128,34 @@ def test_clears_cpu_idle_when_starved(tmp_path: Path, monkeypatch: pytest.Monkey
         "lxc.payload.a": "0",
         "of-somebody-else": "1",
     }
+
+
+@pytest.mark.parametrize(
+    ("place", "usage", "content", "per_second"),
+    [("cpu", "cpuacct/{}/cpuacct.usage", "{}\n", 10**9), (".", "{}/cpu.stat", "usage_usec {}\nuser_usec 0\n", 10**6)],
+    ids=["v1", "v2"],
+)
+def test_clears_cpu_idle_only_on_a_starved_node(place, usage, content, per_second, tmp_path):
+    # CPU seconds at each of two polls, two seconds apart.
+    used = {"lxc.payload.starved": (9, 9.02), "lxc.payload.running": (9, 9.2), "lxc.payload.restarted": (9, 0.01)}
+    used["of-somebody-else"] = (9, 9)
+    files = {name: tmp_path / place / name / "cpu.idle" for name in [*used, "lxc.payload.without-usage"]}
+    for file in files.values():
+        file.parent.mkdir(parents=True)
+        file.write_text("1")
+    polls = [0, 1]
+
+    def wait(_seconds):
+        if not polls:
+            return True
+        poll = polls.pop(0)
+        for name, seconds in used.items():
+            (file := tmp_path / usage.format(name)).parent.mkdir(parents=True, exist_ok=True)
+            file.write_text(content.format(int(seconds[poll] * per_second)))
+        return False
+
+    cores._clear_idle_of_starved_nodes(SimpleNamespace(wait=wait), tmp_path)
+    assert [name for name, file in files.items() if file.read_text() == "0"] == ["lxc.payload.starved"]
 
 
 @pytest.mark.parametrize("place", ["cpu", "."])

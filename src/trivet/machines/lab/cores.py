@@ -32,6 +32,9 @@ several milliseconds.
 POLL_SECONDS = 0.1
 STARVATION_SECONDS = 1.0
 """The runner counts as starved of CPU if a sleep overruns by more than this."""
+NODE_POLL_SECONDS = 2.0
+MIN_NODE_CORES = 0.05
+"""An idle container counts as starved if it gets less of a core than this between two polls."""
 
 
 class _Controller(NamedTuple):
@@ -54,7 +57,8 @@ def lower_runner_priority(cgroups: Path = CGROUPS, own_cgroups: Path = OWN_CGROU
         yield
         return
     stopped = threading.Event()
-    threading.Thread(target=_clear_idle_when_starved, args=(stopped, cgroups), daemon=True).start()
+    for monitor in (_clear_idle_when_starved, _clear_idle_of_starved_nodes):
+        threading.Thread(target=monitor, args=(stopped, cgroups), daemon=True).start()
     try:
         yield
     finally:
@@ -118,6 +122,37 @@ def _clear_idle_when_starved(stopped: threading.Event, cgroups: Path) -> None:
         if time.monotonic() - started_at > POLL_SECONDS + STARVATION_SECONDS:
             roots = (cgroups / "cpu", cgroups)
             _write([file for path in roots for file in path.glob(f"*/{CPU_IDLE}") if _is_lab_cgroup(file.parent)], "0")
+
+
+def _clear_idle_of_starved_nodes(stopped: threading.Event, cgroups: Path) -> None:
+    """Clear ``cpu.idle`` on a container that gets almost no CPU, so that its low weight applies instead.
+
+    The runner may still get the little that it needs. But a booting node's GlusterFS brick and database join their
+    clusters early, and writes on the other nodes then wait for them.
+    """
+    before: dict[Path, float] = {}
+    while not stopped.wait(NODE_POLL_SECONDS):
+        now = dict(_cpu_seconds_of_idle_nodes(cgroups))
+        minimum = MIN_NODE_CORES * NODE_POLL_SECONDS
+        # The count starts again when a container restarts.
+        _write([file for file in now.keys() & before.keys() if 0 <= now[file] - before[file] < minimum], "0")
+        before = now
+
+
+def _cpu_seconds_of_idle_nodes(cgroups: Path) -> Iterator[tuple[Path, float]]:
+    """Yield the ``cpu.idle`` file of each idle container, and the CPU time that the container has used."""
+    for root in (cgroups / "cpu", cgroups):
+        for file in root.glob(f"lxc.payload.*/{CPU_IDLE}"):
+            # The container may stop at any time.
+            with suppress(OSError):
+                if file.read_text(encoding="utf-8").strip() != "1":
+                    continue
+                if root == cgroups:
+                    lines = file.with_name("cpu.stat").read_text(encoding="utf-8").splitlines()
+                    yield file, int(dict(line.split() for line in lines)["usage_usec"]) / 1e6
+                else:
+                    usage = cgroups / "cpuacct" / file.parent.name / "cpuacct.usage"
+                    yield file, int(usage.read_text(encoding="utf-8")) / 1e9
 
 
 def _is_lab_cgroup(group: Path) -> bool:
