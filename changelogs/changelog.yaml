@@ -230,6 +230,9 @@ releases:
       - '``trivet status`` reports a healthy environment from cached facts, with their
         age. Use ``--fresh`` to collect them again.'
       bugfixes:
+      - search - a rollout skipped the warm-up if creating its index took over 3 s.
+      - lab - on a busy machine, a booting node could get no CPU and block writes to
+        shared files for 10 s.
       - lab - installing Incus and other packages on this machine waits up to 10 minutes
         for another apt, instead of failing.
       - database - a rollout or a restore no longer hangs when it stops a MariaDB that
