@@ -127,8 +127,8 @@ def _clear_idle_when_starved(stopped: threading.Event, cgroups: Path) -> None:
 def _clear_idle_of_starved_nodes(stopped: threading.Event, cgroups: Path) -> None:
     """Clear ``cpu.idle`` on a container that gets almost no CPU. The kernel then gives it the default weight.
 
-    The runner may still get the little that it needs. But a booting node's GlusterFS brick and database join their
-    clusters early, and writes on the other nodes then wait for them.
+    A node can be starved while the runner, which needs little CPU, is not. A booting node's GlusterFS brick and
+    database join their clusters early, and writes on the other nodes then wait for them.
     """
     before: dict[Path, float] = {}
     while not stopped.wait(NODE_POLL_SECONDS):
