@@ -6,6 +6,7 @@ from __future__ import annotations
 import base64
 import json
 import re
+import uuid
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -27,6 +28,8 @@ BUILD_HOOK = "Executing build hook"
 
 @pytest.fixture(scope="module")
 def lab(stand_in: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopLab]:
+    # Otherwise this machine's builds of an earlier run would be reused, and no build step would run.
+    (stand_in / "test-run-id").write_text(uuid.uuid4().hex)
     with shop_lab("recipe", stand_in, EnvironmentKind.INTEGRATION, tmp_path_factory.mktemp("inventory")) as created:
         yield created
 
