@@ -8,17 +8,28 @@ from pathlib import Path
 
 import pytest
 
-from tests.failures.commands import healthy
+from tests.failures.commands import RATE, describe_failures, healthy
 from tests.labs import converged, wait_until_healthy
-from trivet.api import Environment
+from trivet.api import Environment, load_environment, measured
 from trivet.machines.lab import LabState
 from trivet.paths import shop_directory
+
+WARM_UP_ROUNDS, WARM_UP_SECONDS = 6, 10
 
 
 @pytest.fixture(scope="session")
 def lab() -> LabState:
-    """The lab, converged and healthy."""
-    return converged()
+    """The lab, converged and healthy, once it serves the tests' load without a failed request.
+
+    On a slow machine, search engines that have just started cannot serve that load for up to a minute.
+    """
+    lab = converged()
+    for _ in range(WARM_UP_ROUNDS):
+        report, _ = measured(load_environment(lab.name), RATE, lambda _listener: None, before=WARM_UP_SECONDS)
+        if not report.total.failures:
+            return lab
+        print(f"warm-up: {report.total.failures_by_kind}")
+    pytest.fail(f"requests fail before any change:\n{describe_failures(report)}")
 
 
 @pytest.fixture
