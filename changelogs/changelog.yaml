@@ -230,6 +230,9 @@ releases:
       - '``trivet status`` reports a healthy environment from cached facts, with their
         age. Use ``--fresh`` to collect them again.'
       bugfixes:
+      - rollouts - a resume right after a full disk was freed could halt again, on the
+        MariaDB start that had begun while it was full. It now waits for systemd's next
+        attempt.
       - search - a rollout skipped the warm-up if creating its index took over 3 s.
       - lab - on a busy machine, a booting node could get no CPU and block writes to
         shared files for 10 s.

@@ -28,8 +28,21 @@ act() {
             changed=$(systemctl show --property NeedDaemonReload --value -- "$unit")
             [ "$changed" != yes ] || $dry_run systemctl daemon-reload ;;
     esac
-    $dry_run systemctl "$verb" "$@" -- "$unit"
+    if [ "$verb" = start ] && is_starting "$unit"; then
+        join_start "$unit" "$@"
+    else
+        $dry_run systemctl "$verb" "$@" -- "$unit"
+    fi
     echo "$verb $unit"
+}
+# A start in progress can fail for a cause that has been fixed since, such as a full disk. If systemd then restarts
+# the unit, wait for that attempt. After a stop has cancelled the start, the unit must stay down.
+join_start() {
+    unit=$1
+    shift
+    if error=$($dry_run systemctl start "$@" -- "$unit" 2>&1); then return; fi
+    is_starting "$unit" || { echo "$error" >&2; return 1; }
+    systemctl start "$@" -- "$unit"
 }
 require_unit() {
     [ "$(systemctl show --property LoadState --value -- "$1")" != not-found ] || {
@@ -38,6 +51,7 @@ require_unit() {
     }
 }
 is_up() { systemctl is-active --quiet -- "$1"; }
+is_starting() { [ "$(systemctl is-active -- "$1")" = activating ]; }
 is_down() { case $(systemctl is-active -- "$1") in inactive|failed|unknown) ;; *) false ;; esac; }
 is_enabled() { systemctl is-enabled --quiet -- "$1" 2>/dev/null; }
 enabled() { is_enabled "$1" || act enable "$1" --quiet; }

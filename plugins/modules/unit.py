@@ -12,6 +12,7 @@ description:
   - Like M(ansible.builtin.systemd_service), but handles several units at once and needs only a shell on the node.
     Starting that module costs 0.6 seconds of CPU.
   - Waits for a unit that is starting or stopping. Fails for a missing unit, except in check mode.
+  - If a start that was already in progress fails and systemd restarts the unit, waits for that one attempt too.
 version_added: 0.1.0
 author: Trivet (@trivet)
 options:

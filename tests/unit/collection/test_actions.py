@@ -22,6 +22,7 @@ from ansible.plugins.loader import init_plugin_loader
 from trivet.paths import collections_path
 
 # Each unit is a file that contains its state. An enabled unit also has a .enabled file.
+# Each line of a .failures file makes one start fail, and is the unit's state afterwards.
 SYSTEMCTL = """\
 #!/bin/sh
 echo "$*" >> "$UNITS/calls"
@@ -37,6 +38,10 @@ case "$*" in
   *disable*) rm "$UNITS/$unit.enabled" ;;
   stop*) echo inactive > "$UNITS/$unit" ;;
   *) [ "$unit" != broken ] || { echo "Job for broken failed." >&2; exit 1; }
+    if [ -s "$UNITS/$unit.failures" ]; then
+      head -n 1 "$UNITS/$unit.failures" > "$UNITS/$unit"; sed -i 1d "$UNITS/$unit.failures"
+      echo "Job for $unit failed." >&2; exit 1
+    fi
     echo active > "$UNITS/$unit" ;;
 esac
 """
@@ -196,6 +201,27 @@ def test_missing_unit_fails_except_in_check_mode(arguments: dict[str, Any], fold
 def test_no_block_starts_a_unit_without_waiting(folder: Path) -> None:
     act("unit", name="u", state="started", no_block=True)
     assert calls(folder) == ["start --no-block -- u"]
+
+
+@pytest.mark.parametrize(
+    ("before", "after_failures", "starts", "fails"),
+    [
+        pytest.param("activating", ["activating"], 2, False, id="systemd's next attempt succeeds"),
+        pytest.param("activating", ["activating"] * 3, 2, True, id="the next attempt fails too"),
+        pytest.param("activating", ["deactivating"], 1, True, id="a stop cancels the start"),
+        pytest.param("activating", ["failed"], 1, True, id="systemd does not restart it"),
+        pytest.param("inactive", ["activating"], 1, True, id="the start is the task's own"),
+    ],
+)
+def test_unit_waits_for_one_restart_if_an_earlier_start_fails(
+    folder: Path, before: str, after_failures: list[str], starts: int, fails: bool
+) -> None:
+    (folder / "u").write_text(before)
+    (folder / "u.failures").write_text("".join(f"{state}\n" for state in after_failures))
+    result = act("unit", name="u", state="started")
+    assert calls(folder) == ["start -- u"] * starts
+    assert (result.get("failed", False), result["done"]) == (fails, [] if fails else ["start u"])
+    assert not fails or result["msg"] == "Job for u failed."
 
 
 def test_first_failing_unit_stops_the_task_with_the_systemd_error(folder: Path) -> None:
