@@ -26,6 +26,8 @@ from trivet.paths import collection_root
 
 pytestmark = pytest.mark.piece(number=4)
 NAME_SERVER, NAME_SERVER_PORT, MANAGEMENT_PORT = "127.0.0.1", 8107, 8108
+BACKUP_LOCK = "/srv/shared/.trivet/backup/backup.lock"
+WAITED = 'grep --quiet "waiting for the running backup" grow.log'
 INSTALL = """
 apt-get --quiet=2 update && apt-get --quiet=2 --yes --no-install-recommends install git python3-venv >/dev/null
 python3 -m venv venv
@@ -114,10 +116,13 @@ def test_patch_states_the_outage_and_the_shop_returns(lab: LabState) -> None:
     run("trivet status shop --fresh")
 
 
-def test_growth_verifies_a_backup_and_fails_no_request(lab: LabState) -> None:
+def test_growth_waits_for_a_backup_verifies_its_own_and_fails_no_request(lab: LabState) -> None:
     nodes = " ".join(f"--node {node.address}" for node in lab.nodes[1:])
+    balancer = f"--balancer {lab.balancer} --balancer-network {lab.balancer}/32"
+    run(f"touch grow.log; systemd-run --same-dir flock {BACKUP_LOCK} sh -c 'until {WAITED}; do sleep 1; done'")
     # A failed request or a lost order makes it exit with 1.
-    print(run(f"trivet grow shop {nodes} --balancer {lab.balancer} --balancer-network {lab.balancer}/32 --probe 20 -y"))
+    print(run(f"trivet grow shop {nodes} {balancer} --probe 20 -y 2>grow.log || ! cat grow.log >&2"))
+    run(WAITED)
     wait_until_healthy()
     assert any((backup["proof"] or {}).get("good") for backup in run_json("trivet backup list shop")["backups"])
     assert run_json("trivet converge shop --full")["changed"] == 0

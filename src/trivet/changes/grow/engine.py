@@ -14,8 +14,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 
-from trivet.changes.backup import backups
-from trivet.changes.backup.verify import verify_backup
+from trivet.changes.grow.backup import back_up
 from trivet.changes.grow.inventory import first_node_only
 from trivet.changes.grow.plan import ABORT_STEPS, ABORTABLE_STEPS, GrowPlan, GrowRequest, Step
 from trivet.changes.grow.planner import check_machines, draft_plan, first_node_refusals
@@ -61,7 +60,8 @@ class Growth(Operation):
     def apply(self, plan: GrowPlan) -> GrowReport:
         raise_if_refused(plan)
         if plan.backup:
-            self._back_up()
+            with self._connected() as nodes:
+                back_up(nodes, progress_logger(self._listener), self._stop)
         with self._connected() as nodes, self._lease(nodes, plan.purpose, take_over=False) as lease:
             # Another change may have begun between planning and acquiring the lease.
             raise_if_refused(replace(plan, refusals=tuple(first_node_refusals(nodes))))
@@ -92,16 +92,6 @@ class Growth(Operation):
                 )
             journal.write("resumed", majority=True, owner=self._owner)
             return self._run(nodes, lease, journal, GrowPlan.from_dict(journal.plan), ABORT_STEPS)
-
-    def _back_up(self) -> None:
-        log = progress_logger(self._listener)
-        backup = backups.create(self._environment, "", anywhere=True, log=log)
-        _, verification = verify_backup(self._environment, backup.id, partial(log, "backup"))
-        if not verification.good:
-            raise ChangeHalted(
-                f"backup {backup.id} failed its verification: {'; '.join(verification.problems)}; nothing was changed",
-                f"trivet backup verify {self._environment.label}",
-            )
 
     def _run(self, nodes: Nodes, lease: Lease, journal: Journal, plan: GrowPlan, todo: Sequence[Step]) -> GrowReport:
         report = GrowReport(plan, journal.path, aborted=todo == ABORT_STEPS)
