@@ -28,8 +28,8 @@ class ActionModule(ActionOnNode):
         result: dict[str, Any] = super().run(tmp, task_vars)
         _, arguments = self.validate_argument_spec(OPTIONS)
         volume = shlex.quote(arguments["volume"])
-        self.add_drift_script(
-            task_vars, f"gluster --mode=script pool list && gluster --mode=script volume info {volume}"
-        )
+        state = f"gluster --mode=script pool list && gluster --mode=script volume info {volume}"
+        # The order of the lines changes when glusterd restarts.
+        self.add_drift_script(task_vars, f'state=$({state}) && echo "$state" | LC_ALL=C sort')
         result.update(self.run_program(gluster, {**arguments, "check_mode": self._task.check_mode}))
         return result

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 
 import pytest
 
-from tests.failures.commands import Run, healthy, on, trivet
-from tests.labs import converged
+from tests.failures.commands import Run, healthy, incus, on, trivet
+from tests.labs import converged, wait_until_healthy
 from trivet.machines.lab import LabState
 from trivet.node.agent.drift import RECORD
 from trivet.node.specs.files import VOLUME
@@ -63,11 +63,16 @@ def lab() -> LabState:
     return converged()
 
 
+def test_reboot_and_further_address_cause_no_drift(lab: LabState) -> None:
+    incus("restart", lab.nodes[0].name)
+    wait_until_healthy(lab.name)
+    # Stands for a gateway address that has moved here.
+    on(lab.nodes[1].name, "ip address add 192.0.2.1/32 dev lo")
+    assert converge(lab) == Outcome(0, {}, ran_ansible=False)
+
+
 def test_full_converge_changes_nothing_and_needs_no_check_that_the_first_missed(lab: LabState) -> None:
     first = recorded(lab)
-    # After a boot, the gateway addresses may be on other nodes.
-    assert converge(lab).drift.keys() <= {"base"}
-    assert converge(lab) == Outcome(0, {}, ran_ansible=False)
     assert converge(lab, "--full") == Outcome(0, {}, ran_ansible=True)
     assert recorded(lab) - first == set()
     assert not converge(lab).ran_ansible

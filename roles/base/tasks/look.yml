@@ -1,10 +1,11 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Collects everything the role needs in two executions, which is faster than package_facts and three fact subsets.
-- name: Read the node's addresses and service states
+# The output is also a drift check, so it omits the gateway addresses, which move.
+- name: Read the node's address and service states
   trivet.commerce.command:
     script: |
-      ip -4 -oneline address show | awk '{split($4, address, "/"); print "address", address[1]}'
+      ip -4 -oneline address show to {{ trivet_address | quote }} | awk '{split($4, address, "/"); print "address", address[1]}'
       echo "name $(hostname)"
       systemd-detect-virt --quiet --container && echo container
       systemctl --quiet is-active chrony.service && echo clock

@@ -20,6 +20,7 @@
           - {path: "{{ __search_begun | dirname }}"}
         files:
           - {src: begun.conf.j2, dest: "{{ __search_begun }}"}
+        temporary: true
 
     - name: Start the search engine without waiting
       trivet.commerce.unit:

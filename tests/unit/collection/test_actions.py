@@ -345,6 +345,22 @@ def test_converged_gluster_cluster_is_unchanged(folder: Path) -> None:
     assert not (folder / "changes").exists()
 
 
+def test_gluster_drift_check_ignores_only_the_order_of_lines(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    scripts = []
+    module = importlib.import_module("ansible_collections.trivet.commerce.plugins.action.gluster_cluster")
+    monkeypatch.setattr(module.ActionModule, "add_drift_script", lambda _self, _vars, text: scripts.append(text))
+    gluster(folder, PEERS, VOLUME.format(timeout=5))
+    act("gluster_cluster", **WANTED)
+
+    def check(body: str) -> tuple[int, str]:
+        program(folder, "gluster", f"#!/bin/sh\n{body}")
+        process = subprocess.run(["/bin/sh", "-c", *scripts], capture_output=True, text=True, check=False)
+        return process.returncode, process.stdout
+
+    assert check("echo a: 1; echo b: 2") == check("echo b: 2; echo a: 1") != check("echo a: 1; echo b: 3")
+    assert check("echo a: 1; exit 1") == (1, "")
+
+
 def test_only_changed_volume_options_are_set(folder: Path) -> None:
     gluster(folder, PEERS, VOLUME.format(timeout=42))
     assert act("gluster_cluster", check_mode=True, **WANTED)["changed"]
