@@ -29,7 +29,8 @@ class ActionModule(ActionOnNode):
         _, arguments = self.validate_argument_spec(OPTIONS)
         volume = shlex.quote(arguments["volume"])
         state = f"gluster --mode=script pool list && gluster --mode=script volume info {volume}"
-        # The order of the lines changes when glusterd restarts.
-        self.add_drift_script(task_vars, f'state=$({state}) && echo "$state" | LC_ALL=C sort')
+        # When glusterd restarts, the lines change their order, and a new volume loses the option nfs.disable.
+        normalize = "grep -v '^nfs.disable:' | LC_ALL=C sort"
+        self.add_drift_script(task_vars, f'state=$({state}) && echo "$state" | {normalize}')
         result.update(self.run_program(gluster, {**arguments, "check_mode": self._task.check_mode}))
         return result

@@ -345,7 +345,7 @@ def test_converged_gluster_cluster_is_unchanged(folder: Path) -> None:
     assert not (folder / "changes").exists()
 
 
-def test_gluster_drift_check_ignores_only_the_order_of_lines(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_gluster_drift_check_ignores_a_restart_of_glusterd(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     scripts = []
     module = importlib.import_module("ansible_collections.trivet.commerce.plugins.action.gluster_cluster")
     monkeypatch.setattr(module.ActionModule, "add_drift_script", lambda _self, _vars, text: scripts.append(text))
@@ -358,6 +358,7 @@ def test_gluster_drift_check_ignores_only_the_order_of_lines(folder: Path, monke
         return process.returncode, process.stdout
 
     assert check("echo a: 1; echo b: 2") == check("echo b: 2; echo a: 1") != check("echo a: 1; echo b: 3")
+    assert check("echo a: 1; echo nfs.disable: on") == check("echo a: 1") == (0, "a: 1\na: 1\n")
     assert check("echo a: 1; exit 1") == (1, "")
 
 
