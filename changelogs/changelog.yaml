@@ -230,6 +230,8 @@ releases:
       - '``trivet status`` reports a healthy environment from cached facts, with their
         age. Use ``--fresh`` to collect them again.'
       bugfixes:
+      - sync, export and branches - the end of a dump, or of another command's output,
+        could be lost without an error if it came from a container and was read slowly.
       - rollouts - a resume right after a full disk was freed could halt again, on the
         MariaDB start that had begun while it was full. It now waits for systemd's next
         attempt.

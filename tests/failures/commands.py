@@ -17,6 +17,7 @@ from typing import Any
 
 from trivet.api import Environment, measured
 from trivet.changes.report.summary import summarize_probe
+from trivet.containers.exec import exec_argv
 from trivet.machines.lab import LabState
 from trivet.operations.load_test import REQUEST_TIMEOUT_SECONDS
 from trivet.probe import ProbeReport
@@ -65,7 +66,8 @@ def incus(*words: str) -> str:
 
 def on(node: str, script: str) -> str:
     """Run a shell script on a node, bypassing Trivet."""
-    return incus("exec", node, "--", "sh", "-c", script)
+    command = exec_argv(node, ["sh", "-c", script])
+    return subprocess.run(command, check=True, capture_output=True, text=True, timeout=180).stdout
 
 
 class Run:

@@ -17,6 +17,7 @@ from typing import IO, Any, NamedTuple
 
 from trivet.branches.state import BranchEnvironment, bridge
 from trivet.containers import id_maps
+from trivet.containers.exec import exec_argv
 from trivet.containers.shell import run, run_unchecked
 from trivet.text import read_lines
 
@@ -50,9 +51,14 @@ def base_config(memory_mib: int) -> dict[str, str]:
     }
 
 
+def select_member(member: str) -> tuple[str, ...]:
+    """Return the command prefix that directs an Incus client to a grid machine."""
+    return ("env", f"INCUS_REMOTE={member}") if member else ()
+
+
 def incus_command(member: str) -> tuple[str, ...]:
     """Return the command prefix that runs Incus against a grid machine."""
-    return ("env", f"INCUS_REMOTE={member}", "incus") if member else ("incus",)
+    return (*select_member(member), "incus")
 
 
 def config_options(config: Mapping[str, str]) -> list[str]:
@@ -355,7 +361,7 @@ class Containers:
             return code, output.read().decode(errors="replace")
 
     def _exec(self, name: str, command: Sequence[str]) -> list[str]:
-        return self._incus("exec", "--force-noninteractive", name, "--", *command)
+        return [*select_member(self._environment.member), *exec_argv(name, command, project=self._project)]
 
     def _run(self, *words: str, timeout: float = 120.0) -> str:
         return run(self._incus(*words), timeout=timeout)

@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from trivet.containers import instances, power
+from trivet.containers.exec import exec_argv
 from trivet.containers.machine import POOL
 from trivet.containers.shell import run, succeeds
 from trivet.errors import GridError
@@ -40,7 +41,7 @@ class LabFaultInjector:
         self.bridge = state.bridge
 
     def on(self, node: str, script: str, *, seconds: float = 60.0) -> str:
-        return run(["incus", "exec", node, "--", "sh", "-c", script], timeout=seconds, own_session=True)
+        return run(exec_argv(node, ["sh", "-c", script]), timeout=seconds, own_session=True)
 
     def host(self, command: Sequence[str], *, stdin: str | None = None) -> str:
         return run(command, stdin=stdin, timeout=30, own_session=True)

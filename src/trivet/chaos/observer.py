@@ -19,6 +19,7 @@ from typing import Protocol, Self
 from trivet.chaos import watcher
 from trivet.chaos.faults import FAULTS
 from trivet.chaos.timeline import DetectorEvent, HealthSample
+from trivet.containers.exec import exec_argv
 from trivet.machines.remote import Nodes, observe
 from trivet.node.agent.events import CURRENT_FILE, EVENTS_DIRECTORY
 from trivet.node.health.facts import ClusterFacts, NodeFacts
@@ -129,7 +130,7 @@ def _start_watcher(node: str) -> subprocess.Popen[str]:
     program = ["python3", "-I", "-S", "-c", source, node, str(WATCHER_MAX_SECONDS), *WATCHED_PATHS]
     # In its own session, so that Ctrl-C reaches only the test run. The watcher exits when its standard input closes.
     return subprocess.Popen(
-        ["incus", "exec", node, "--", *program],
+        exec_argv(node, program),
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         stderr=subprocess.DEVNULL,

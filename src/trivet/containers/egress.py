@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 from trivet.containers import forwarding
+from trivet.containers.exec import exec_argv
 from trivet.containers.shell import run, succeeds
 from trivet.containers.state import SUBNET_PREFIX
 from trivet.node.specs.host import BUILD_BRIDGE
@@ -65,7 +66,7 @@ def configure_interface(name: str, address: str) -> None:
         f"ip link set eth0 up && ip addr add {address}/24 dev eth0 && ip route add default via {SUBNET}.1"
         f" && echo nameserver {SUBNET}.1 >/etc/resolv.conf"
     )
-    run(["incus", "exec", name, "--", "sh", "-c", script], own_session=True)
+    run(exec_argv(name, ["sh", "-c", script]), own_session=True)
 
 
 def address(host: int) -> str:

@@ -16,6 +16,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from trivet.containers import egress, id_maps, instances, machine
+from trivet.containers.exec import exec_argv
 from trivet.containers.image import Recipe, ensure_image
 from trivet.containers.locks import locked, try_lock
 from trivet.containers.machine import CACHE_DIRECTORY, POOL
@@ -100,7 +101,7 @@ def container(
             if with_network:
                 egress.connect(name, address)
             run(["incus", "start", name], own_session=True)
-            run(["incus", "exec", name, "--", "ip", "link", "set", "lo", "up"], own_session=True)
+            run(exec_argv(name, ["ip", "link", "set", "lo", "up"]), own_session=True)
             if with_network:
                 egress.configure_interface(name, address)
             yield name

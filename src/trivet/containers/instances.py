@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from trivet.containers.exec import exec_argv
 from trivet.containers.machine import POOL, POOL_FOLDER
 from trivet.containers.shell import run, run_unchecked, succeeds
 from trivet.containers.state import GridNode, GridState
@@ -165,15 +166,13 @@ def start(name: str) -> None:
         "ls /etc/ssh/ssh_host_ed25519_key >/dev/null 2>&1 || ssh-keygen -A >/dev/null; "
         "systemctl start ssh; systemctl is-active -q ssh"
     )
-    if not wait_until(
-        lambda: succeeds(["incus", "exec", name, "--", "sh", "-c", script], timeout=30), START_SECONDS, 0.3
-    ):
+    if not wait_until(lambda: succeeds(exec_argv(name, ["sh", "-c", script]), timeout=30), START_SECONDS, 0.3):
         raise GridError(f"SSH on {name} did not start within {START_SECONDS} s", f"incus exec {name} -- journalctl -b")
 
 
 def host_key(name: str) -> str:
     """Return a node's public SSH host key, read through Incus so that it cannot be intercepted."""
-    fields = run(["incus", "exec", name, "--", "cat", "/etc/ssh/ssh_host_ed25519_key.pub"]).split()
+    fields = run(exec_argv(name, ["cat", "/etc/ssh/ssh_host_ed25519_key.pub"])).split()
     return " ".join(fields[:2])
 
 

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import IO
 
 from trivet.containers import ephemeral
+from trivet.containers.exec import exec_argv
 from trivet.containers.image import Recipe
 from trivet.containers.shell import spawn
 from trivet.errors import GridError
@@ -64,7 +65,7 @@ class ScratchDatabase:
         """Run a command as root in the container. Return its output, unless ``stdout`` redirects it to a file."""
         try:
             completed = subprocess.run(
-                self._command(argv),
+                exec_argv(self._name, argv),
                 input=stdin.encode() if isinstance(stdin, str) else None,
                 stdin=None if isinstance(stdin, str) else stdin,
                 stdout=stdout or subprocess.PIPE,
@@ -84,7 +85,7 @@ class ScratchDatabase:
     ) -> Iterator[subprocess.Popen[bytes]]:
         """Start a command as root in the container. When the context ends, close its stdin and wait for it."""
         with tempfile.TemporaryFile() as stderr:
-            with spawn(self._command(argv), stdin=stdin, stderr=stderr) as process:
+            with spawn(exec_argv(self._name, argv), stdin=stdin, stderr=stderr) as process:
                 try:
                     yield process
                     if process.stdin is not None:
@@ -150,9 +151,6 @@ class ScratchDatabase:
         except GridError:
             return False
         return True
-
-    def _command(self, argv: Sequence[str]) -> list[str]:
-        return ["incus", "exec", "--force-noninteractive", self._name, "--", *argv]
 
 
 def _raise_on_failure(code: int, argv: Sequence[str], output: bytes) -> None:

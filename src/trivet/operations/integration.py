@@ -15,13 +15,14 @@ from typing import Any, TypeVar
 
 from trivet.branches import router
 from trivet.branches.auto_resume import AutoResumeService
-from trivet.branches.containers import APPLICATION, Containers, incus_command
+from trivet.branches.containers import APPLICATION, Containers, select_member
 from trivet.branches.deploy import as_environment
 from trivet.branches.lifecycle import Integration
 from trivet.branches.names import environment_id
 from trivet.branches.settings import Settings
 from trivet.branches.state import BranchEnvironment
 from trivet.branches.versions import inherited_from
+from trivet.containers.exec import exec_program
 from trivet.errors import InputError, RemoteError, TrivetError
 from trivet.machines.ansible import has_inventory, load_environment
 from trivet.machines.remote import NodeCommand, Nodes, node_command
@@ -288,8 +289,7 @@ def inventory_of(project: str, branch: str) -> str | None:
 def _with_exec_transport(branch: BranchEnvironment, machine: Node | None, prefix: str) -> Environment:
     """Wrap a branch environment as an Environment that is accessed with ``incus exec`` and labeled for commands."""
     environment = as_environment(branch)
-    transport = ExecTransport(
-        (*incus_command(branch.member), "exec", "--project", branch.incus_project, APPLICATION), machine
-    )
+    client = (*select_member(branch.member), *exec_program(is_local=machine is None))
+    transport = ExecTransport((*client, f"--project={branch.incus_project}", APPLICATION), machine)
     nodes = tuple(replace(node, door=transport) for node in environment.nodes)
     return replace(environment, nodes=nodes, inventory=Path(f"{prefix}{branch.id}"))

@@ -60,6 +60,7 @@ class Programs:
         self._agent_lock = threading.RLock()
 
     def __call__(self, argv, stdin, env, node=""):
+        argv = as_incus_exec(argv)
         line, program = " ".join(argv), Path(argv[0]).name
         if program == "ssh":
             return self._ssh(argv, stdin)
@@ -190,6 +191,15 @@ class Programs:
     def _web_servers(self):
         is_drained = any((self.root / "run/trivet/drain").glob("*web*"))
         return {"servers": [{"backend": "web", "server": self._web_node, "state": "DRAIN" if is_drained else "UP"}]}
+
+
+def as_incus_exec(argv):
+    """Rewrite a call of Trivet's exec client as the `incus exec` that earlier releases use."""
+    start = 2 if argv[0] == "env" else 0
+    match argv[start:]:
+        case [_, "-I", "-S", "-X", "utf8", "-c", _, *rest] | [_, "-I", "-S", "-X", "utf8", _, *rest]:
+            return [*argv[:start], "incus", "exec", *rest]
+    return argv
 
 
 def application_shell(line):

@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 
 from trivet.containers import GridNode, image, instances
+from trivet.containers.exec import exec_argv
 from trivet.containers.shell import run
 from trivet.containers.state import GridState
 from trivet.errors import GridError
@@ -93,5 +94,5 @@ def ensure_balancer(state: GridState, configuration: str, progress: Callable[[st
         alias = image.ensure_image(progress, image.node_image(debian.DEFAULT.name))
         instances.create(state, machine, alias, SIZE, package_cache.client_files(state.host_address))
     instances.start(machine.name)
-    run(["incus", "exec", machine.name, "--", "sh", "-c", INSTALL_SCRIPT], stdin=configuration, timeout=600)
+    run(exec_argv(machine.name, ["sh", "-c", INSTALL_SCRIPT]), stdin=configuration, timeout=600)
     return machine.address

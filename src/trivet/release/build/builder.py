@@ -12,6 +12,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from trivet.containers import ephemeral
+from trivet.containers.exec import exec_argv
 from trivet.containers.image import Recipe
 from trivet.containers.shell import run, run_unchecked, spawn
 from trivet.errors import BuildError
@@ -67,8 +68,7 @@ class Builder:
         self.check_output(["sh", "-c", f"while pgrep -u {USER_ID} >/dev/null; do sleep 0.05; done"], user=0)
 
     def _command(self, command: Iterable[str], user: int) -> list[str]:
-        identity = ["--user", str(user), "--group", str(user), "--cwd", "/app"]
-        return ["incus", "exec", "--force-noninteractive", *identity, self.name, "--", *command]
+        return exec_argv(self.name, command, user=user, group=user, cwd="/app")
 
 
 def _forward_output(lines: Mapping[int, LineSplitter], deadline: float) -> bool:
