@@ -232,6 +232,8 @@ releases:
       bugfixes:
       - sync, export and branches - the end of a dump, or of another command's output,
         could be lost without an error if it came from a container and was read slowly.
+      - search - when the cluster manager lost power, some searches waited over 40 s.
+        They now wait about 10 s.
       - rollouts - a resume right after a full disk was freed could halt again, on the
         MariaDB start that had begun while it was full. It now waits for systemd's next
         attempt.

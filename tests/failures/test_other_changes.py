@@ -10,8 +10,10 @@ from collections import Counter
 import pytest
 
 from tests.failures.commands import Run, describe_failures, healthy, measure, on, record, trivet
+from tests.labs import wait_until_healthy
 from trivet.api import Environment
-from trivet.containers.power import power_off
+from trivet.containers.power import power_off, power_on
+from trivet.containers.state import GridNode
 from trivet.machines.lab import LabState
 from trivet.node.common.wait import wait_until
 from trivet.node.specs.gateway import CERTIFICATE_FILE
@@ -21,6 +23,7 @@ from trivet.probe import ProbeReport
 PACKAGE = "trivet-failures-example"
 REPOSITORY = "/srv/trivet-failures"
 FIRST_CRON_SECONDS = 180.0
+SEARCH_REMOVAL_SECONDS = 20.0
 MISSED_AT_MOST = 2
 """Minutes without a cron run when the node that runs the crons dies."""
 
@@ -107,13 +110,38 @@ def test_packages_are_upgraded_while_the_node_is_drained(environment: Environmen
         on(node, f"apt-get purge -y -q {PACKAGE}; rm -rf {REPOSITORY} /etc/apt/sources.list.d/trivet-failures.list")
 
 
+def search_state(node: GridNode) -> dict:
+    """Return the search cluster's members and manager, as a node sees them."""
+    url = f"http://{node.address}:9200/_cluster/state/nodes,cluster_manager_node?local=true"
+    return json.loads(on(node.name, f"curl --silent --fail '{url}'"))
+
+
+def power_off_until_search_removes(lab: LabState, dead: str) -> None:
+    others = [node for node in lab.nodes if node.name != dead]
+    power_off(dead)
+    is_removed = wait_until(
+        lambda: all(len(search_state(node)["nodes"]) == 2 for node in others), SEARCH_REMOVAL_SECONDS, 1.0
+    )
+    assert is_removed, f"searches still wait for {dead} after {SEARCH_REMOVAL_SECONDS} s"
+
+
+def test_search_soon_removes_a_dead_cluster_manager(environment: Environment, lab: LabState) -> None:
+    state = search_state(lab.nodes[0])
+    manager = state["nodes"][state["cluster_manager_node"]]["name"]
+    try:
+        power_off_until_search_removes(lab, manager)
+    finally:
+        power_on(manager)
+    wait_until_healthy(lab.name)
+
+
 def test_replaces_a_dead_machine_and_another_runs_its_crons(environment: Environment, lab: LabState) -> None:
     trivet("deploy", lab.name, str(shop_directory()), "--yes")
     began = int(time.time()) // 60 + 1
     assert wait_until(lambda: bool(cron_runs(lab.nodes[0].name, began)), FIRST_CRON_SECONDS, 3.0), "no cron has run"
     node = on(lab.nodes[0].name, "cat /srv/shared/.trivet/cron-node").strip()
     on(node, "touch /root/of-the-old-machine")
-    power_off(node)
+    power_off_until_search_removes(lab, node)
 
     def work() -> None:
         run = Run("node", "replace", lab.name, "--node", node, "--yes")

@@ -348,6 +348,21 @@ def test_tables_get_the_same_collation_from_every_version_of_mariadb(
     assert own[LIVE_CNF].settings[name] == f"'{asked}'"
 
 
+@pytest.mark.parametrize(
+    ("variables", "expected"),
+    [
+        ({}, ["idle: 2", "interval: 1", "count: 8"]),
+        ({"search_fault_detection_timeout": "500ms"}, ["idle: 2", "interval: 1", "count: 8"]),
+        ({"search_fault_detection_timeout": "1m"}, ["idle: 24", "interval: 12", "count: 8"]),
+        ({"search_fault_detection_timeout": "1h"}, ["idle: 300", "interval: 150", "count: 8"]),
+        ({"search_extra_settings": {"transport.tcp.keep_idle": 60}}, ["idle: 60"]),
+    ],
+)
+def test_search_keepalive_follows_fault_detection(production: Environment, variables: dict, expected: list) -> None:
+    text = production.written("search", **variables)["/etc/opensearch/opensearch.yml"].content
+    assert re.findall(r"(?m)^transport.tcp.keep_(.*)", text) == expected
+
+
 def test_bootstrap_flag_is_removed_after_start(production: Environment) -> None:
     """MariaDB versions differ in which flag file they read, and in whether they remove it."""
     lines = production.written("database")["/etc/systemd/system/mariadb.service.d/trivet.conf"].lines

@@ -26,6 +26,9 @@ __search_nodes: "{{ groups['trivet_nodes'] }}"
 __search_single: "{{ __search_nodes | length == 1 and lookup('trivet.commerce.contract', 'trivet_gateway_mode') == 'arp' }}"
 # A single node has nowhere to place a replica.
 __search_copies: "{{ 0 if __search_nodes | length == 1 else 1 }}"
+# A tenth of the fault detection time. The engine accepts twice this value only up to 300.
+__search_keepalive_seconds: >-
+  {{ [150, (search_fault_detection_timeout | community.general.to_seconds * search_fault_detection_retries | int / 10) | round(0, 'ceil') | int] | min }}
 __search_url: "http://{{ trivet_address }}:{{ search_http_port }}"
 __search_curl: "curl --noproxy '*' --silent --show-error --fail --max-time 60 --header 'Content-Type: application/json'"
 
