@@ -7,12 +7,15 @@ import random
 import signal
 import subprocess
 import time
+from dataclasses import replace
 
 import pytest
 
 from trivet.containers import ephemeral
 from trivet.containers.exec import exec_argv, exec_program
+from trivet.machines.remote import node_command
 from trivet.machines.scratch import IMAGE, SERVERS
+from trivet.model import ExecTransport, Node
 from trivet.node.common.wait import wait_until
 
 PING_SECONDS = 10
@@ -112,3 +115,11 @@ def test_command_ends_with_its_reader(instance):
         process.stdout.close()
     assert process.returncode == 128 + signal.SIGPIPE
     assert wait_until(lambda: run(instance, "pgrep -x yes").returncode == 1, 10, 0.2)
+
+
+def test_source_survives_the_login_shell_of_a_grid_machine(instance):
+    grid = Node("grid", 1, "192.0.2.1")
+    transport = ExecTransport((*exec_program(is_local=False), instance), grid)
+    command = node_command(replace(grid, door=transport), ["printf", "%s|", "größe '\"$x"], terminal=False)
+    assert command.words[0] == "ssh"
+    assert subprocess.check_output(["sh", "-c", command.words[-1]], input="", encoding="utf-8") == "größe '\"$x|"
