@@ -41,14 +41,24 @@ class Scratch(ScratchDatabase):
     """A local server that stands in for a scratch container."""
 
     def __init__(self, server: Server) -> None:
-        super().__init__(server.socket.parent.name, server.socket.parent, 32)
-        self._socket = str(server.socket)
+        # The socket takes the place of the container's name.
+        super().__init__(str(server.socket), server.socket.parent, 32)
 
-    def _command(self, words: Sequence[str]) -> list[str]:
-        program, *own = (word.replace(str(SOCKET.default), self._socket) for word in words)
-        if program.startswith("mariadb") and "--defaults-file=/dev/null" not in own:
-            own = ["--defaults-file=/dev/null", "--user=root", f"--socket={self._socket}", *own]
-        return [program, *own]
+
+def local_argv(socket: str, words: Sequence[str]) -> list[str]:
+    """Return the argv that runs a scratch container's command against the local server at a socket."""
+    program, *own = (word.replace(str(SOCKET.default), socket) for word in words)
+    if program.startswith("mariadb") and "--defaults-file=/dev/null" not in own:
+        own = ["--defaults-file=/dev/null", "--user=root", f"--socket={socket}", *own]
+    return [program, *own]
+
+
+@pytest.fixture(autouse=True, scope="module")
+def without_containers() -> Iterator[None]:
+    """Run the commands of scratch databases on this machine."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("trivet.machines.scratch.exec_argv", local_argv)
+        yield
 
 
 Begin = Callable[..., Server]
