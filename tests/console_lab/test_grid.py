@@ -10,6 +10,7 @@ import statistics
 import subprocess
 import time
 from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -23,6 +24,7 @@ from tests.push.developer import FORGET, VIEWER, Desk, changed, set_up_branches
 from trivet.branches.names import environment_id
 from trivet.errors import PlaybookError
 from trivet.machines.lab import LabState
+from trivet.machines.lab.cores import set_idle
 from trivet.paths import collection_root
 from trivet.push.settings import DOMAIN
 
@@ -195,13 +197,26 @@ def test_viewer_and_sibling_host_cannot_change_anything(grid: Grid, browser: Bro
     assert "Uid:\t0" not in process and "NoNewPrivs:\t1" in process
 
 
+@contextmanager
+def nodes_at_idle_priority(lab: LabState) -> Iterator[None]:
+    """Keep the nodes from delaying the grid machine and the browser. Only in a lab do they share the same cores."""
+    try:
+        for node in lab.nodes:
+            set_idle(node.name, True)
+        yield
+    finally:
+        for node in lab.nodes:
+            set_idle(node.name, False)
+
+
 def test_home_page_is_fast_and_ten_browsers_share_health_checks(grid: Grid, browser: Browser) -> None:
     with visiting(browser, grid.link(VIEWER)) as vera:
         token, loads, refreshes = token_of(vera, "viewer"), [], []
-        for _ in range(11):
-            vera.open("/")
-            assert "database" in vera.page.inner_text("#services")
-            loads.append(vera.page.evaluate("performance.getEntriesByType('navigation')[0].loadEventStart"))
+        with nodes_at_idle_priority(grid.clone.lab):
+            for _ in range(11):
+                vera.open("/")
+                assert "database" in vera.page.inner_text("#services")
+                loads.append(vera.page.evaluate("performance.getEntriesByType('navigation')[0].loadEventStart"))
         vera.inspect("grid-health")
         for _ in range(9):
             vera.page.context.new_page().goto(vera.address)
