@@ -32,6 +32,7 @@ REOPEN_SECONDS = 900.0
 """Reload the inventory at least this often, because it may be dynamic."""
 RETRY_SECONDS = 15.0
 TICK_SECONDS = 0.5
+CLOSE_SECONDS = 5.0
 QUERY_CACHE_SECONDS = 10.0
 QUERY_LOCK_SECONDS = 60.0
 
@@ -104,7 +105,7 @@ class Watch:
     def close(self) -> None:
         """Stop polling, and wait briefly for the connections to close."""
         self._closed.set()
-        self._thread.join(5)
+        self._thread.join(CLOSE_SECONDS)
 
     def _run(self) -> None:
         while not self._closed.is_set():
@@ -128,11 +129,11 @@ class Watch:
                 self._reader = None
 
     def _call_while_open(self, reader: ClusterReader, method: str, *arguments: str | int) -> Any:
-        """Call a method of the reader. If the reader closes meanwhile, neither its result nor its error is valid."""
+        """Call a method of the reader. Its result or error is invalid if the reader or watcher closes meanwhile."""
         try:
             return getattr(reader, method)(*arguments)
         finally:
-            if reader is not self._reader:
+            if reader is not self._reader or self._closed.is_set():
                 raise _unavailable()
 
     def _poll_due(self, reader: ClusterReader) -> None:
@@ -148,7 +149,7 @@ class Watch:
                 self._slow[topic].start()
         for run in list(self._requested_journals)[:1]:
             self.looks += 1
-            self._journals[run] = _reading(partial(reader.journal, run))
+            self._journals[run] = _reading(partial(self._call_while_open, reader, "journal", run))
             self._requested_journals.discard(run)
 
     def _poll(self, reader: ClusterReader, topic: str) -> None:

@@ -141,3 +141,29 @@ def test_stopping_during_a_poll_logs_no_error(first_reader, caplog):
         until(lambda: first_reader.asked["backups"])
     until(lambda: set(threading.enumerate()) <= threads)
     assert not caplog.records
+
+
+@pytest.mark.parametrize("slow", ["status", "journal"])
+def test_a_poll_that_outlasts_the_stop_logs_no_error(slow, monkeypatch, caplog):
+    monkeypatch.setattr(watch, "TICK_SECONDS", 0.001)
+    monkeypatch.setattr(watch, "CLOSE_SECONDS", 0.01)
+    started, stopped = threading.Event(), threading.Event()
+
+    class SlowReader(Counted):
+        def read(self, topic):
+            if topic != slow:
+                return []
+            started.set()
+            assert stopped.wait(30)
+            return fail_after_shutdown()
+
+        def journal(self, run):
+            return self.read("journal")
+
+    threads = set(threading.enumerate())
+    with closing(watch.Watch("live", lambda name: nullcontext(SlowReader()))) as watching:
+        watching.journal({"id": "1"})
+        assert started.wait(30)
+    stopped.set()
+    until(lambda: set(threading.enumerate()) <= threads)
+    assert not caplog.records
