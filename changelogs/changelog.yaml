@@ -230,6 +230,8 @@ releases:
       - '``trivet status`` reports a healthy environment from cached facts, with their
         age. Use ``--fresh`` to collect them again.'
       bugfixes:
+      - agent - no longer kills a working service, such as the database writer, when an
+        overloaded node makes the health check itself time out.
       - sync, export and branches - the end of a dump, or of another command's output,
         could be lost without an error if it came from a container and was read slowly.
       - search - when the cluster manager lost power, some searches waited over 40 s.

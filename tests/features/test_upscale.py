@@ -16,7 +16,7 @@ from datetime import datetime
 from threading import Event
 
 import pytest
-from playwright.sync_api import expect
+from playwright.sync_api import Page, expect
 
 from tests.console.browsing import Visitor
 from tests.console_lab.controller import CHANGE_SECONDS, Console, plan_upscale
@@ -102,19 +102,27 @@ def start_upscale(lab: LabState, operator: Visitor) -> None:
     assert "/activities/" in page.url, page.inner_text("main")
 
 
+@contextmanager
+def in_background(page: Page) -> Iterator[None]:
+    """A background tab still follows the log, but does not make the console check all nodes every five seconds."""
+    page.evaluate("() => { Object.defineProperty(document, 'hidden', {value: true, configurable: true}); }")
+    yield
+    page.evaluate("() => { delete document.hidden; }")
+
+
 def follow_upscale(console: Console, operator: Visitor) -> None:
     """Kill the console during the rollout, and assert that it shows the whole log afterwards."""
     page = operator.page
-    expect(page.locator("#chart")).to_contain_text("drain", timeout=300_000)
+    with in_background(page):
+        expect(page.locator("#log")).to_contain_text("drain done", timeout=300_000)
+    expect(page.locator("#chart")).to_contain_text("drain", timeout=120_000)
     console.end(signal.SIGKILL)
     expect(page.locator("#stale")).to_be_visible()
     console.start()
     expect(page.locator("#stale")).to_be_hidden()
     assert page.inner_text("h1 .state") == "running"
-    # A background tab still follows the log, but does not make the console check all nodes every five seconds.
-    page.evaluate("() => { Object.defineProperty(document, 'hidden', {value: true, configurable: true}); }")
-    expect(page.locator("#log:not([data-more])")).to_be_attached(timeout=CHANGE_SECONDS * 1000)
-    page.evaluate("() => { delete document.hidden; }")
+    with in_background(page):
+        expect(page.locator("#log:not([data-more])")).to_be_attached(timeout=CHANGE_SECONDS * 1000)
     log = operator.sees_done()
     print(log)
     assert log.count("resize done") == 3 and log == page.request.get(f"{page.url}/log").text()

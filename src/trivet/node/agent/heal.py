@@ -31,6 +31,7 @@ from trivet.node.agent.alerts import Alerts, build_alert, parse_alerts
 from trivet.node.agent.channel import PORT, Channel, UntrustedMessage, create_listener
 from trivet.node.agent.events import EVENTS_DIRECTORY, EventJournal
 from trivet.node.agent.lease import VoteFile
+from trivet.node.agent.overload import is_only_slow
 from trivet.node.agent.repair import (
     AGENT_OWNER,
     Action,
@@ -60,7 +61,7 @@ from trivet.node.services.database.election import MemberReport, elect
 from trivet.node.services.database.facts import DatabaseFacts
 from trivet.node.services.database.repair import BOOTSTRAP
 from trivet.node.specs import host
-from trivet.node.status.collect import PARTS, Collectors, collect_node, refreshing_collectors
+from trivet.node.status.collect import FULL_COLLECTORS, ROUTINE_COLLECTORS, collect_node, refreshing_collectors
 from trivet.node.status.facts import facts_from_dict
 
 SETTINGS_FILE = host.HEAL_FILE.default
@@ -81,18 +82,11 @@ HEAL_REPORT_SECONDS = 300.0
 """Maximum age of the GlusterFS heal report while all is healthy. It is only a fallback: the liveness check detects
 pending entries and disconnected bricks."""
 
-FULL_COLLECTORS: Collectors = {name: (part.own or part.full, part.facts) for name, part in PARTS.items()}
-"""The healer's collectors. They cover this node only, so the shop's front page is not requested."""
-ROUTINE_COLLECTORS: Collectors = {
-    name: (part.own or part.often or part.full, part.facts) for name, part in PARTS.items()
-}
-"""The same collectors without the GlusterFS heal report."""
-
 log = logging.getLogger(__name__)
 
 
 class RepairDeferred(AgentError):
-    """A repair did not start, because of a pause or another owner's lease."""
+    """A repair did not start, because of a pause or another owner's lease, or because the service is only slow."""
 
 
 @dataclass(frozen=True)
@@ -245,7 +239,8 @@ class Healer:
             return
         self._last_check = time.monotonic()
         before = self._active_incidents
-        decision = decide(self.view(), self._memory, time.monotonic(), Policy())
+        view = self.view()
+        decision = decide(view, self._memory, time.monotonic(), Policy())
         self._memory = decision.memory
         changed = self._active_incidents != before or decision.held_back != self._blocked_reason
         if changed or decision.actions or decision.notices:
@@ -253,7 +248,7 @@ class Healer:
         save_incidents(self._memory_file, decision.memory)
         self._record_decision(decision)
         if decision.actions:
-            self._repair_thread = threading.Thread(target=self._run_actions, args=(decision.actions,), daemon=True)
+            self._repair_thread = threading.Thread(target=self._run_actions, args=(decision.actions, view), daemon=True)
             self._repair_thread.start()
 
     def _is_check_due(self) -> bool:
@@ -352,12 +347,12 @@ class Healer:
         if flag := self._pauses.get(PAUSE_FLAG):
             raise RepairDeferred(f"{self._config.name} is paused by {flag.owner}")
 
-    def _run_actions(self, actions: tuple[Action, ...]) -> None:
+    def _run_actions(self, actions: tuple[Action, ...], view: View) -> None:
         for action in actions:
             details = {"service": action.symptom.service, "incident": action.symptom.key, "attempt": action.attempt}
             started = time.monotonic()
             try:
-                kind, text = "repaired", self._perform(action)
+                kind, text = "repaired", self._perform(action, view)
             except RepairDeferred as error:
                 kind, text = "repair deferred", str(error)
                 self._memory = without_attempt(self._memory, action)
@@ -366,10 +361,12 @@ class Healer:
                 kind, text = "repair failed", str(error)
             self._record(kind, **details, text=text, seconds=round(time.monotonic() - started, 1))
 
-    def _perform(self, action: Action) -> str:
-        """Run a repair action, unless the node was paused or the lease was taken since the check."""
+    def _perform(self, action: Action, view: View) -> str:
+        """Run a repair action, unless the service is only slow, or a pause or a lease began since the check."""
         remedy = action.symptom.remedy
         assert remedy is not None
+        if is_only_slow(view, action.symptom):
+            raise RepairDeferred(f"the node is overloaded, and {action.symptom.subject} is only slow")
         self._refuse_when_paused()
         self._refuse_while_leased()
         if not action.needs_lease:

@@ -26,6 +26,12 @@ Collectors = Mapping[str, tuple[Collector, type[ServiceFacts]]]
 COLLECTORS: Collectors = {name: (part.full, part.facts) for name, part in PARTS.items()}
 FREQUENT_COLLECTORS: Collectors = {name: (part.often or part.full, part.facts) for name, part in PARTS.items()}
 """The cheaper collectors, for frequent checks."""
+FULL_COLLECTORS: Collectors = {name: (part.own or part.full, part.facts) for name, part in PARTS.items()}
+"""The healer's collectors. They cover this node only, so the shop's front page is not requested."""
+ROUTINE_COLLECTORS: Collectors = {
+    name: (part.own or part.often or part.full, part.facts) for name, part in PARTS.items()
+}
+"""The same collectors without the GlusterFS heal report."""
 MEMBERS_ONLY = tuple(name for name, part in PARTS.items() if part.members_only)
 """The collectors that web nodes skip."""
 
@@ -39,18 +45,21 @@ def refreshing_collectors(cached: NodeFacts) -> Collectors:
     return {name: (part.full if part.is_cheap else partial(refresh, part), part.facts) for name, part in PARTS.items()}
 
 
-def collect_node(config: NodeConfig | Mapping[str, Any], collectors: Collectors = COLLECTORS) -> dict[str, Any]:
+def collect_node(
+    config: NodeConfig | Mapping[str, Any], collectors: Collectors = COLLECTORS, deadline: Deadline | None = None
+) -> dict[str, Any]:
     """Collect this node's facts as JSON data, which ``facts_from_dict`` reads.
 
     Args:
         config: The content of ``/etc/trivet/node.json``.
+        deadline: By default, ``TOTAL_SECONDS`` from now.
 
     Raises:
         ValueError: The configuration is invalid. A failing service never raises.
     """
     node = config if isinstance(config, NodeConfig) else NodeConfig.from_mapping(config)
     started = time.monotonic()
-    deadline = Deadline(TOTAL_SECONDS)
+    deadline = deadline or Deadline(TOTAL_SECONDS)
     absent = {*SERVICES} - {*enabled_services(node.terms)} | ({*MEMBERS_ONLY} if node.web_only else set())
     wanted = {name: collectors[name] for name in collectors if name not in absent}
     calls = {name: partial(collector, node, deadline) for name, (collector, _) in wanted.items()}
