@@ -329,7 +329,7 @@ class Containers:
     def wait_until(self, name: str, command: Sequence[str], seconds: float) -> bool:
         """Retry a command as root in a container, and return whether it succeeded within ``seconds``.
 
-        The loop runs inside the container, because each ``incus exec`` uses more CPU time than the poll interval.
+        The loop runs inside the container, because entering it takes more CPU time than the poll interval.
         """
         deadline = time.monotonic() + seconds
         while (remaining := deadline - time.monotonic()) > 0:

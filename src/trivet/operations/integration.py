@@ -287,7 +287,7 @@ def inventory_of(project: str, branch: str) -> str | None:
 
 
 def _with_exec_transport(branch: BranchEnvironment, machine: Node | None, prefix: str) -> Environment:
-    """Wrap a branch environment as an Environment that is accessed with ``incus exec`` and labeled for commands."""
+    """Wrap a branch environment as an Environment that is accessed through Incus and labeled for commands."""
     environment = as_environment(branch)
     client = (*select_member(branch.member), *exec_program(is_local=machine is None))
     transport = ExecTransport((*client, f"--project={branch.incus_project}", APPLICATION), machine)
