@@ -56,6 +56,11 @@ def test_a_mount_that_times_out_in_the_new_process_is_hung(monkeypatch):
     assert not is_only_slow(cluster)
 
 
+def test_a_slow_redis_instance_is_not_killed_because_the_other_one_hangs(monkeypatch):
+    repeat_with(monkeypatch, views.hung(views.healthy(), "n1", "cache"))
+    assert is_only_slow(loaded(views.hung(views.healthy(), "n1", "session"), 30.0))
+
+
 @pytest.mark.parametrize(
     ("service", "load", "expected"),
     [

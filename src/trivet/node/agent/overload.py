@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tell a hung service from a slow one on an overloaded node, before the healer kills it.
+"""Distinguish a hung service from a slow one on an overloaded node, before the healer kills it.
 
 The healer has a low CPU priority, so its own queries are the first to time out. The health check is therefore repeated
 in a transient unit, which has the priority of the services, with a timeout that grows with the load.
@@ -8,6 +8,7 @@ in a transient unit, which has the priority of the services, with a timeout that
 from __future__ import annotations
 
 import json
+import logging
 from dataclasses import replace
 
 from trivet.node.agent.symptoms import symptoms
@@ -21,6 +22,8 @@ MAX_CHECK_SECONDS = 30.0
 START_SECONDS = 30.0
 """The time for the transient unit and the agent to start."""
 
+log = logging.getLogger(__name__)
+
 
 def is_only_slow(view: View, symptom: Symptom) -> bool:
     """Return whether a service seemed to hang while tasks were waiting for a CPU, and responds if given more time."""
@@ -31,8 +34,11 @@ def is_only_slow(view: View, symptom: Symptom) -> bool:
     seconds = min(MAX_CHECK_SECONDS, max(TOTAL_SECONDS, symptom.looks * load))
     try:
         output = run_transient("collect", "--for-healer", f"{seconds:.1f}", seconds=seconds + START_SECONDS)
-    except AgentError:
-        return False  # A hung mount can keep the command from exiting.
+    except AgentError as error:
+        # A hung mount can keep the command from exiting.
+        log.warning("cannot repeat the health check: %s", error)
+        return False
     repeated = symptoms(replace(view, own=facts_from_dict(json.loads(output))))
-    # Compare services: a new process reports a hung mount under another subject.
-    return not any(item.service == symptom.service and item.problem == "hangs" for item in repeated)
+    hung = {item.subject for item in repeated if item.service == symptom.service and item.problem == "hangs"}
+    # A new process reports a hung mount under another subject, and a hung glusterd hides the state of its brick.
+    return not hung if symptom.service == "files" else symptom.subject not in hung
