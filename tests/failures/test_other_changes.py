@@ -17,6 +17,7 @@ from trivet.containers.state import GridNode
 from trivet.machines.lab import LabState
 from trivet.node.common.wait import wait_until
 from trivet.node.specs.gateway import CERTIFICATE_FILE
+from trivet.node.specs.search import HTTP_PORT
 from trivet.paths import shop_directory
 from trivet.probe import ProbeReport
 
@@ -112,7 +113,7 @@ def test_packages_are_upgraded_while_the_node_is_drained(environment: Environmen
 
 def search_state(node: GridNode) -> dict:
     """Return the search cluster's members and manager, as a node sees them."""
-    url = f"http://{node.address}:9200/_cluster/state/nodes,cluster_manager_node?local=true"
+    url = f"http://{node.address}:{HTTP_PORT.default}/_cluster/state/nodes,cluster_manager_node?local=true"
     return json.loads(on(node.name, f"curl --silent --fail '{url}'"))
 
 
