@@ -232,6 +232,8 @@ releases:
       bugfixes:
       - agent - no longer kills a working service, such as the database writer, when an
         overloaded node makes the health check itself time out.
+      - upscale, node replace and web scale-out - are no longer refused or halted when overloaded
+        nodes need up to 15 s for the health check.
       - sync, export and branches - the end of a dump, or of another command's output,
         could be lost without an error if it came from a container and was read slowly.
       - search - when the cluster manager lost power, some searches waited over 40 s.

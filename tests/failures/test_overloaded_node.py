@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""On an overloaded node, the healer kills a hung service, but not one whose health check is only slow."""
+"""On an overloaded node, the healer kills a hung service, but not one whose health check is only slow.
+
+Such a service does not block an upscale either.
+"""
 
 from __future__ import annotations
 
@@ -7,7 +10,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from tests.failures.commands import on
+from tests.failures.commands import healthy, on, sizes, trivet
 from tests.labs import wait_until_healthy
 from trivet.machines.lab import LabState
 from trivet.node.common.wait import attempts
@@ -60,3 +63,19 @@ def test_a_frozen_service_is_still_killed(node: str, lab: LabState) -> None:
         until(lambda unit=unit, before=before: main_pid(node, unit) not in (before, "0"))
         wait_until_healthy(lab.name)
     print(on(node, "journalctl --unit=trivet-heal --output=cat --grep='^repair(ed| deferred)'"))
+
+
+def test_a_slow_health_check_does_not_block_an_upscale(lab: LabState) -> None:
+    if LabState.load(lab.name).size != "6":
+        trivet("upscale", lab.name, "--size", "6", "--yes")
+    wait_until_healthy(lab.name)
+    before, node, client = sizes(lab.name), lab.nodes[-1].name, "/usr/local/sbin/gluster"
+    script = r'#!/bin/sh\ncase "$*" in *summary*) sleep 3.2; esac\nexec /usr/sbin/gluster "$@"\n'
+    on(node, f"printf '{script}' >{client}; chmod +x {client}")
+    try:
+        assert not healthy(lab.name)
+        trivet("upscale", lab.name, "--size", "12", "--yes")
+        assert not healthy(lab.name), "the health check is no longer slow"
+    finally:
+        on(node, f"rm -f {client}")
+    assert len(after := sizes(lab.name)) == 1 and after != before

@@ -19,6 +19,7 @@ from trivet.node.health.findings import State
 from trivet.node.services.web.facts import Page
 
 CACHED, FRESH = ("collect", "--cached"), ("collect",)
+EXTENDED = ("collect", "--extended-timeout")
 
 
 class FakeNodes(Nodes):
@@ -32,7 +33,7 @@ class FakeNodes(Nodes):
         self.cached: Any = healthy()
         self.edit({"*.age_seconds": 30.0, "*.files.heal_asked": False, "*.files.heal_index_empty": True})
         self.failures: dict[str, RemoteResult] = {}
-        """Responses to the request for cached facts, by node."""
+        """Responses to a request with an option, by node."""
         self.requests: dict[str, list[tuple[str, ...]]] = {node.name: [] for node in members}
 
     def edit(self, changes: dict[str, Any]) -> None:
@@ -41,7 +42,7 @@ class FakeNodes(Nodes):
 
     def run_agent(self, node: Node, arguments: Sequence[str], timeout: float = 30.0) -> RemoteResult:
         self.requests[node.name].append(tuple(arguments))
-        if tuple(arguments) == CACHED and node.name in self.failures:
+        if tuple(arguments) != FRESH and node.name in self.failures:
             return self.failures[node.name]
         facts = (self.cached if tuple(arguments) == CACHED else self.fresh)[node.name]
         return RemoteResult(node.name, 0, json.dumps(change(facts, "host.clock", time.time()).to_dict()), "")
@@ -105,6 +106,15 @@ def test_an_unreachable_node_is_asked_once(nodes: FakeNodes) -> None:
     report = observe_cached(nodes).verdict
     assert (report.state, report.unreachable, report.age_seconds) == (State.BROKEN, ("node-3",), 0.0)
     assert nodes.requests["node-3"] == [CACHED]
+
+
+@pytest.mark.parametrize(
+    ("code", "state", "requests"), [(2, "healthy", [EXTENDED, FRESH]), (255, "broken", [EXTENDED])]
+)
+def test_an_agent_that_rejects_the_extended_timeout_is_asked_again(nodes, code, state, requests):
+    nodes.failures["node-3"] = RemoteResult("node-3", code, "", "failed")
+    assert observe(nodes, extended_timeout=True).verdict.to_dict()["state"] == state
+    assert (nodes.requests["node-1"], nodes.requests["node-3"]) == ([EXTENDED], requests)
 
 
 def test_console_sends_the_heal_query_to_one_working_node(nodes: FakeNodes) -> None:

@@ -233,7 +233,7 @@ class Handle:
         if self._lease_lost:
             raise LeaseHeld("the lease could not be renewed")
 
-    def view(self, recent: bool = False) -> ClusterState:
+    def view(self, recent: bool = False, extended_timeout: bool = False) -> ClusterState:
         """With `recent`, return the last state seen, however stale it is."""
         if not recent or self._seen is None:
             self._seen = self._look()

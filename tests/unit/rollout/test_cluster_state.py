@@ -9,13 +9,16 @@ import pytest
 
 from tests.unit.environments import environment
 from tests.unit.health.clusters import address, change, expectation, healthy
+from tests.unit.rollout.simulation import change_of
 from trivet.changes.rollout import engine
+from trivet.changes.rollout.change import Kind
 from trivet.changes.rollout.cluster_state import build_cluster_state
 from trivet.machines.remote import Observation
 from trivet.node.services.database.facts import Client
 from trivet.node.services.web.facts import Page
 from trivet.node.status.assess import assess
 
+RESTART = change_of(Kind.RESTART)
 CONSUMER = Client(number=7, user="shop", host=f"{address(3)}:4711", idle=True, lock="GET_LOCK 5d41", lock_seconds=3600)
 IMPORT = Client(number=9, user="shop", host=f"{address(3)}:4712", idle=True, transaction_seconds=90)
 
@@ -41,7 +44,12 @@ def test_one_slow_page_does_not_halt_a_change(
     monkeypatch.setattr(engine, "POLL_SECONDS", 0)
     looks = (change(healthy(), f"node-2.web.{way}", page), healthy())
     views = (build_cluster_state(environment(), Observation(facts, assess(expectation(), facts))) for facts in looks)
-    assert bool(engine.wait_until_settled(SimpleNamespace(view=lambda _recent: next(views))).blocking()) == blocks
+    assert (
+        bool(
+            engine.wait_until_settled(SimpleNamespace(view=lambda *_args, **_options: next(views)), RESTART).blocking()
+        )
+        == blocks
+    )
 
 
 @pytest.mark.parametrize(("timed_out", "blocks"), [(True, False), (False, True)])
@@ -50,7 +58,12 @@ def test_one_slow_write_does_not_halt_a_change(timed_out: bool, blocks: bool, mo
     slow = change(change(healthy(), "node-2.files.writable", False), "node-2.files.mount_timed_out", timed_out)
     views = [build_cluster_state(environment(), Observation(f, assess(expectation(), f))) for f in (slow, healthy())]
     assert views[0].blocking() and not any(item.is_slow_page for item in views[0].verdict.findings)
-    assert bool(engine.wait_until_settled(SimpleNamespace(view=lambda _recent: views.pop(0))).blocking()) == blocks
+    assert (
+        bool(
+            engine.wait_until_settled(SimpleNamespace(view=lambda *_args, **_options: views.pop(0)), RESTART).blocking()
+        )
+        == blocks
+    )
 
 
 @pytest.mark.parametrize(("what", "value"), [("error", "refuses connections"), ("cluster_uuid", "_na_")])

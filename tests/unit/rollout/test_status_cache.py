@@ -21,7 +21,7 @@ class World:
     def monotonic(self) -> float:
         return self.now
 
-    def observe(self, _nodes: object, *, pause_seconds: float, heal_from: object) -> Any:
+    def observe(self, _nodes: object, *, pause_seconds: float, heal_from: object, extended_timeout: bool) -> Any:
         assert pause_seconds > 0
         self.made.append(heal_from is None)
         self.now += 1.0

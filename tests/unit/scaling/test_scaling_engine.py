@@ -211,7 +211,9 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> World:
     monkeypatch.setattr(base, "Nodes", FakeNodes)
     for module in (engine, scaling_journal):
         monkeypatch.setattr(
-            module, "observe", lambda _nodes: Observation({}, HealthReport("shop", nodes, (), made.findings))
+            module,
+            "observe",
+            lambda _nodes, **_options: Observation({}, HealthReport("shop", nodes, (), made.findings)),
         )
     monkeypatch.setattr(engine, "NodeJournals", FakeJournals)
     # Give each run its own pid, as in production, so that journal names are unique.
@@ -388,6 +390,20 @@ def test_overloaded_environment_can_scale_out_but_not_in(world: World, monkeypat
     out(world, 1)
     assert world.steps[1:-1] == OUT
     with pytest.raises(InputError, match="the page does not come"):
+        ScaleIn(world.environment, 1).apply()
+
+
+def test_slow_services_block_a_scale_in_but_not_a_scale_out(world, monkeypatch):
+    slow = (Finding("files", "shop-2", State.UNKNOWN, "gluster did not end in 3.0 s"),)
+
+    def observe(_nodes, extended_timeout):
+        return Observation({}, HealthReport("shop", (), (), () if extended_timeout else slow))
+
+    monkeypatch.setattr(engine, "observe", observe)
+    monkeypatch.setattr(engine, "attempts", lambda *_seconds: range(2))
+    out(world, 1)
+    assert world.steps[1:-1] == OUT
+    with pytest.raises(InputError, match="gluster did not end"):
         ScaleIn(world.environment, 1).apply()
 
 

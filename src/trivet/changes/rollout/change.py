@@ -13,6 +13,7 @@ from typing import Any
 
 from trivet.errors import InputError
 from trivet.model import Environment
+from trivet.model.size import SIZES
 from trivet.node.specs.host import DEBIAN_RELEASE
 
 
@@ -183,3 +184,9 @@ class Change:
             # Missing in journals of earlier versions.
             str(data.get("release", "")),
         )
+
+
+def adds_capacity(change: Change) -> bool:
+    """Return whether a rollout can relieve overloaded nodes, so that slow health checks must not block it."""
+    before, after = SIZES.get(change.size_before), SIZES.get(change.size)
+    return change.kind is Kind.REPLACE or bool(before and after and after.cpus > before.cpus)

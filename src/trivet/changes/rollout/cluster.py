@@ -64,7 +64,7 @@ class Cluster(Protocol):
     @property
     def journals(self) -> JournalCopies: ...
 
-    def view(self, recent: bool = False) -> ClusterState:
+    def view(self, recent: bool = False, extended_timeout: bool = False) -> ClusterState:
         """Return the current state. With ``recent``, a health check from the last few seconds may be reused."""
 
     def target(self, size: str) -> Size:
@@ -122,10 +122,10 @@ class LiveCluster:
     ) -> None:
         self._nodes.__exit__(kind, error, trace)
 
-    def view(self, recent: bool = False) -> ClusterState:
-        return build_cluster_state(
-            self.environment, self._status_cache.recent() if recent else self._status_cache.look()
-        )
+    def view(self, recent: bool = False, extended_timeout: bool = False) -> ClusterState:
+        cache = self._status_cache
+        observation = cache.recent() if recent else cache.look(extended_timeout=extended_timeout)
+        return build_cluster_state(self.environment, observation)
 
     def target(self, size: str) -> Size:
         return provider_for(self.environment).target(size)

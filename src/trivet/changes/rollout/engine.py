@@ -15,7 +15,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from trivet.changes.rollout.change import BRING_BACK_STEPS, GROW, Change, Kind, Step, is_rolling
+from trivet.changes.rollout.change import BRING_BACK_STEPS, GROW, Change, Kind, Step, adds_capacity, is_rolling
 from trivet.changes.rollout.cluster import Cluster, Steps
 from trivet.changes.rollout.cluster_state import ClusterState
 from trivet.changes.rollout.plan import (
@@ -71,7 +71,7 @@ class Planner:
         """Return the plan and its failed preconditions. With ``recent``, the last health check may be reused."""
         history = list_changes(self._cluster.journals)
         # An unfinished rollout is refused whatever the health, so do not wait for its node to return.
-        view = wait_until_settled(self._cluster, enough=lambda _view: bool(_unfinished(history)), recent=recent)
+        view = wait_until_settled(self._cluster, change, enough=lambda _view: bool(_unfinished(history)), recent=recent)
         actual_size = self._actual_size(view) if change.kind is Kind.RESIZE else None
         warnings = list(self._cluster.table_warnings())
         if actual_size:
@@ -236,17 +236,18 @@ def check_upgrade(
 
 
 def wait_until_settled(
-    cluster: Cluster, enough: Callable[[ClusterState], bool] = lambda view: False, recent: bool = False
+    cluster: Cluster, change: Change, enough: Callable[[ClusterState], bool] = lambda view: False, recent: bool = False
 ) -> ClusterState:
     """Poll the cluster state while all problems are transient, for at most SETTLE_SECONDS.
+
+    If the change adds capacity, repeated polls have an extended timeout.
 
     Args:
         enough: return as soon as this accepts the state.
         recent: allow a cached health check for the first poll.
     """
-    for _ in attempts(SETTLE_SECONDS, POLL_SECONDS):
-        view = cluster.view(recent)
-        recent = False
+    for number, _ in enumerate(attempts(SETTLE_SECONDS, POLL_SECONDS)):
+        view = cluster.view(extended_timeout=adds_capacity(change)) if number else cluster.view(recent)
         problems = view.verdict.problems
         if not problems or not all(item.may_pass for item in problems) or enough(view):
             break
@@ -311,7 +312,7 @@ class Engine:
     def _next_node(self, remaining: list[str]) -> str:
         """Choose the next node from the current roles, which move as nodes are updated. Halt if unhealthy."""
         # The plan or the previous node just ran a full health check, and another one runs before the stop step.
-        view = wait_until_settled(self._cluster, recent=True)
+        view = wait_until_settled(self._cluster, self._change, recent=True)
         if reasons := view.blocking(remaining[0] if self._change.kind is Kind.REPLACE else None):
             raise ChangeHalted(
                 f"{self._environment.name} is no longer healthy: {'; '.join(reasons[:MAX_REASONS_SHOWN])}",
@@ -369,7 +370,9 @@ class Engine:
         """Halt if taking this node out would leave fewer than two nodes in service."""
         # One slow response must not halt a rollout whose node is already drained.
         for _ in range(SERVING_CHECKS):
-            reasons = blockers(wait_until_settled(self._cluster, enough=lambda state: not blockers(state)))
+            reasons = blockers(
+                wait_until_settled(self._cluster, self._change, enough=lambda state: not blockers(state))
+            )
             if not reasons:
                 break
         else:

@@ -22,10 +22,12 @@ class StatusCache:
         self._last: Observation | None = None
         self._started = 0.0
 
-    def look(self, heal_from: Node | None = None) -> Observation:
-        """Run a health check. For ``heal_from``, see :func:`trivet.machines.remote.observe`."""
+    def look(self, heal_from: Node | None = None, extended_timeout: bool = False) -> Observation:
+        """Run a health check. For the arguments, see :func:`trivet.machines.remote.observe`."""
         started = time.monotonic()
-        observation = observe(self._nodes, pause_seconds=STAGGER_SECONDS, heal_from=heal_from)
+        observation = observe(
+            self._nodes, pause_seconds=STAGGER_SECONDS, heal_from=heal_from, extended_timeout=extended_timeout
+        )
         if heal_from is None:
             self._last, self._started = observation, started
         return observation

@@ -12,7 +12,7 @@ from typing import Any
 
 from trivet.changes.rollout.background import run_in_background
 from trivet.changes.rollout.balancer import BalancerMembership
-from trivet.changes.rollout.change import TAKE_OUT_STEPS, Change, Kind, Step
+from trivet.changes.rollout.change import TAKE_OUT_STEPS, Change, Kind, Step, adds_capacity
 from trivet.changes.rollout.cluster_state import (
     blocking_problems,
     broken_on_other_nodes,
@@ -132,6 +132,7 @@ class NodeSteps:
         self._hooks = enabled_hooks(environment)
         balancer = environment.balancer
         self._has_configured = False
+        self._extended_timeout = False
         self._by_agent = AgentLifecycle(self._context, change)
         self._gateway = BalancerMembership(nodes, balancer, log) if balancer else GatewayMove(nodes, owner, log)
 
@@ -358,7 +359,12 @@ class NodeSteps:
                 time.sleep(POLL_SECONDS)
 
     def _health_report(self, heal_from: Node | None = None) -> HealthReport:
-        return self._status_cache.look(heal_from).verdict
+        """Run a health check. If the change adds capacity, a timeout extends the timeout of the later checks."""
+        report = self._status_cache.look(heal_from, self._extended_timeout).verdict
+        findings = exclude_services(report, LATE_SERVICES, self._node.name).findings
+        if any(item.late or item.state is State.UNKNOWN for item in findings):
+            self._extended_timeout = adds_capacity(self._change)
+        return report
 
     def bring_back(self) -> None:
         """Warm up and undrain all but the late-starting services, and wait until the node receives traffic."""

@@ -191,9 +191,10 @@ class _Scaling(Operation):
     def _health_refusals(self, plan: ScalePlan, nodes: Nodes) -> tuple[Refusal, ...]:
         """Refuse an unhealthy environment. The nodes being added or removed may be broken."""
         current_nodes = nodes.of(self._environment)
-        for _ in attempts(SETTLE_SECONDS, POLL_SECONDS):
-            findings = [item for item in observe(current_nodes).verdict.findings if item.node not in plan.names]
+        for number, _ in enumerate(attempts(SETTLE_SECONDS, POLL_SECONDS)):
             # Slow responses are the reason to scale out, so they do not block it.
+            report = observe(current_nodes, extended_timeout=number > 0 and plan.kind == SCALE_OUT).verdict
+            findings = [item for item in report.findings if item.node not in plan.names]
             findings = [item for item in findings if not (item.is_slow_page and plan.kind == SCALE_OUT)]
             reasons = describe_problems(findings)
             if not reasons or not all(item.may_pass for item in findings):

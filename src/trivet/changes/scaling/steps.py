@@ -73,7 +73,9 @@ class ScalingSteps:
     def check_readiness(self) -> None:
         """Wait until the new nodes are healthy and every service node can fetch real pages from them."""
         self._wait(
-            lambda: self._first_problem(lambda item: item.node in self._names and not item.by_drain),
+            lambda: self._first_problem(
+                lambda item: item.node in self._names and not item.by_drain, extended_timeout=True
+            ),
             READINESS_SECONDS,
             "the new nodes to be healthy",
         )
@@ -172,7 +174,8 @@ class ScalingSteps:
         def unhealthy() -> str:
             nonlocal healthy_since
             problem = self._first_problem(
-                lambda item: item.node not in out_of_service and not (item.is_slow_page and may_be_late)
+                lambda item: item.node not in out_of_service and not (item.is_slow_page and may_be_late),
+                extended_timeout=may_be_late,
             )
             healthy_since = None if problem else healthy_since or time.monotonic()
             return problem or (
@@ -181,8 +184,9 @@ class ScalingSteps:
 
         self._wait(unhealthy, HEALTHY_SECONDS, f"{self._environment.name} to be healthy")
 
-    def _first_problem(self, counts: Callable[[Finding], bool]) -> str:
-        problems = describe_problems(filter(counts, observe(self._nodes).verdict.findings))
+    def _first_problem(self, counts: Callable[[Finding], bool], *, extended_timeout: bool) -> str:
+        report = observe(self._nodes, extended_timeout=extended_timeout).verdict
+        problems = describe_problems(filter(counts, report.findings))
         return problems[0] if problems else ""
 
     def _playbook(self, playbook: str, limit: Sequence[str] = ()) -> None:

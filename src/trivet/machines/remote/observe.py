@@ -14,6 +14,7 @@ from trivet.machines.remote.result import RemoteResult
 from trivet.machines.remote.ssh import Nodes
 from trivet.model.environment import Environment, Node
 from trivet.node.health.desired_state import DesiredState, ExpectedNode
+from trivet.node.health.external import EXTENDED_SECONDS
 from trivet.node.health.facts import NodeFacts, Unreachable
 from trivet.node.health.findings import State
 from trivet.node.status.assess import HealthReport, assess
@@ -57,7 +58,9 @@ def desired_state(environment: Environment) -> DesiredState:
     )
 
 
-def observe(nodes: Nodes, *, pause_seconds: float = 0.0, heal_from: Node | None = None) -> Observation:
+def observe(
+    nodes: Nodes, *, pause_seconds: float = 0.0, heal_from: Node | None = None, extended_timeout: bool = False
+) -> Observation:
     """Collect and assess the facts of every node. An unreachable node is reported in the result, not raised.
 
     Args:
@@ -65,8 +68,10 @@ def observe(nodes: Nodes, *, pause_seconds: float = 0.0, heal_from: Node | None 
             hit all nodes at once under load.
         heal_from: Query the GlusterFS heal status, by far the most expensive fact, on this node only. The other
             nodes' connections to the bricks are then not checked.
+        extended_timeout: Give the services more time to respond, in case the nodes are overloaded.
     """
-    return _assess(nodes.environment, _collect(nodes, nodes.environment.machines, pause_seconds, heal_from))
+    environment = nodes.environment
+    return _assess(environment, _collect(nodes, environment.machines, pause_seconds, heal_from, extended_timeout))
 
 
 def observe_cached(nodes: Nodes, *, heal_from: Node | None = None) -> Observation:
@@ -90,20 +95,28 @@ def observe_cached(nodes: Nodes, *, heal_from: Node | None = None) -> Observatio
     return _assess(environment, [*lost, *_collect(nodes, reached, 0.0, heal_from)])
 
 
-def _collect(nodes: Nodes, targets: Sequence[Node], pause_seconds: float, heal_from: Node | None) -> list[_Response]:
+def _collect(
+    nodes: Nodes, targets: Sequence[Node], pause_seconds: float, heal_from: Node | None, extended_timeout: bool = False
+) -> list[_Response]:
     positions = {node.name: number for number, node in enumerate(targets)}
 
     def collect(node: Node) -> _Response:
         time.sleep(pause_seconds * positions[node.name])
         skips_heal = heal_from is not None and node.name != heal_from.name
-        return _request(nodes, node, ["--without-heal"] if skips_heal else [])
+        options = ["--without-heal"] if skips_heal else []
+        if extended_timeout:
+            response = _request(nodes, node, [*options, "--extended-timeout"], COLLECT_SECONDS + EXTENDED_SECONDS)
+            # An older agent, or the observer's sudo rule, rejects the option.
+            if response.result.code == 0 or not response.result.reached:
+                return response
+        return _request(nodes, node, options)
 
     return nodes.in_parallel(collect, targets)
 
 
-def _request(nodes: Nodes, node: Node, options: Sequence[str]) -> _Response:
+def _request(nodes: Nodes, node: Node, options: Sequence[str], seconds: float = COLLECT_SECONDS) -> _Response:
     requested_at = time.time()
-    result = nodes.run_agent(node, ["collect", *options], COLLECT_SECONDS)
+    result = nodes.run_agent(node, ["collect", *options], seconds)
     return _Response(node.name, result, _parse_facts(result, requested_at, time.time()))
 
 

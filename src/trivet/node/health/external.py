@@ -18,6 +18,8 @@ from trivet.node.health.http import MAX_RESPONSE_BYTES, Response, exchange
 
 CALL_SECONDS = 3.0
 """The timeout of a single call."""
+EXTENDED_SECONDS = 15.0
+"""The deadline of a health check that an overloaded node must be able to pass."""
 
 
 class NoAnswer(RuntimeError):

@@ -8,6 +8,7 @@ every brick responds.
 
 from __future__ import annotations
 
+import math
 import os
 import time
 import xml.etree.ElementTree as ElementTree
@@ -109,7 +110,7 @@ def merge_results(facts: FilesFacts, results: Mapping[str, FilesFacts | NoAnswer
 def gluster(args: tuple[str, ...], deadline: Deadline) -> ElementTree.Element:
     """Run a gluster command, retrying while another transaction holds the lock. Raise NoAnswer if it fails."""
     while True:
-        output = run([GLUSTER, "--mode=script", "--timeout=3", *args, "--xml"], deadline)
+        output = run([GLUSTER, "--mode=script", f"--timeout={math.ceil(deadline.call())}", *args, "--xml"], deadline)
         try:
             root = ElementTree.fromstring(output.stdout)
         except ElementTree.ParseError as error:
