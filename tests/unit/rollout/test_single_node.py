@@ -152,7 +152,7 @@ def steps(node: OnlyNode, changes: dict[str, Any] | None = None) -> SingleNodeSt
     for path, value in {"node-1.host.drains": {"web": drain}, **(changes or {})}.items():
         facts = change(facts, path, value)
     observation = SimpleNamespace(facts=facts, verdict=assess(expectation(1), facts))
-    status = SimpleNamespace(look=lambda heal_from=None: observation)
+    status = SimpleNamespace(look=lambda *_options: observation)
     return SingleNodeSteps(ONE, node, status, ONE.nodes[0], RESTART, "anna", lambda text: None)
 
 
