@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import fcntl
+import math
 import os
 import shutil
 import signal
@@ -19,7 +20,7 @@ from types import SimpleNamespace
 import pytest
 
 from trivet.node.common.errors import AgentError
-from trivet.node.services.backup import database
+from trivet.node.services.backup import binary_logs, database
 from trivet.node.services.backup import files as files_module
 from trivet.node.services.backup import repository as module
 from trivet.node.services.backup.files import copy_files
@@ -138,6 +139,28 @@ def test_waits_for_and_reports_the_lock_of_another_node(
     monkeypatch.setattr(module, "RETRY_SECONDS", 0.1)
     threading.Timer(3, lambda: [path.unlink() for path in (Path(settings.repository) / "locks").iterdir()]).start()
     assert store.upload([str(shared)], TAGS).snapshot
+
+
+def test_converge_opens_a_repository_that_another_node_has_locked(settings: Settings) -> None:
+    killed(held(settings, "demo-3"))
+    assert Repository(settings).ensure() is False
+    assert any((Path(settings.repository) / "locks").iterdir())
+    with pytest.raises(AgentError, match="backup_password does not match"):
+        Repository(replace(settings, password="another one")).ensure()
+
+
+def test_expired_binary_logs_are_deleted_after_the_lock_of_another_node(
+    settings: Settings, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    store = Repository(settings)
+    store.save("log", "content", {"part": binary_logs.PART})
+    logs = store.snapshots()
+    monkeypatch.setattr(module, "RETRY_SECONDS", 0.1)
+    monkeypatch.setattr(store, "snapshots", lambda **_tags: logs)
+    killed(held(settings, "demo-3"))
+    threading.Timer(8, lambda: [path.unlink() for path in (Path(settings.repository) / "locks").iterdir()]).start()
+    binary_logs.prune(settings, store, math.inf)
+    assert Repository(settings).snapshots() == []
 
 
 def test_node_removes_its_own_stale_lock(settings: Settings) -> None:

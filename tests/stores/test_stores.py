@@ -150,7 +150,7 @@ def test_repository_stores_data_and_reports_errors(served: Served, tmp_path: Pat
     assert len(store.snapshots(part="manifest")) == (2 if served.settings.append_only else 1)
 
     with pytest.raises(AgentError, match="backup_password does not match the backup repository"):
-        Repository(replace(served.settings, password="another one")).check()
+        Repository(replace(served.settings, password="another one")).ensure()
 
     damage(served.data)
     with (tmp_path / "copy").open("wb") as target, pytest.raises(AgentError, match="the backup repository is damaged"):
@@ -158,6 +158,6 @@ def test_repository_stores_data_and_reports_errors(served: Served, tmp_path: Pat
 
     served.stop()
     with pytest.raises(AgentError, match=r"the backup repository (is unreachable|did not respond)"):
-        store.check()
+        store.wait_until_unlocked()
     served.start()
     assert store.read(kept.snapshot, "/note.json") == "second"

@@ -60,7 +60,7 @@ def ship(node: str, repository: Repository, state: BackupState) -> dict[str, obj
         obsolete.append(previous["snapshot"])
     # restic cannot delete snapshots while a backup is running.
     with contextlib.suppress(AgentError):
-        repository.forget(obsolete)
+        repository.forget(obsolete, wait=False)
         obsolete = []
     return _save_state(
         state,

@@ -101,16 +101,13 @@ class Repository:
     def ensure(self) -> bool:
         """Initialize the repository if it does not exist. Return whether it was created."""
         result = self._attempt(["cat", "config"], QUERY_SECONDS)
-        if result.returncode == 0:
+        # restic reads the lock of another process only after it has opened the repository.
+        if result.returncode == 0 or describe_lock(result.stderr):
             return False
         if "unable to open config file" not in result.stderr and "does not exist" not in result.stderr:
             raise AgentError(explain_failure(result.stderr))
         self.run(["init"])
         return True
-
-    def check(self) -> None:
-        """Raise ``AgentError`` if the repository cannot be opened, without waiting for locks."""
-        self.run(["cat", "config"], CHECK_SECONDS)
 
     def wait_until_unlocked(self) -> None:
         """Wait until the repository has no exclusive lock. Stale locks are removed."""
@@ -248,16 +245,22 @@ class Repository:
                 break
         return result
 
-    def forget(self, snapshots: Sequence[str], *, prune: bool = False) -> None:
-        """Delete snapshots. With ``prune``, also remove the data that only they reference."""
+    def forget(self, snapshots: Sequence[str], *, prune: bool = False, wait: bool = True) -> None:
+        """Delete snapshots.
+
+        Args:
+            prune: Also remove the data that only they reference.
+            wait: Wait for the locks of other processes.
+        """
         if not snapshots or self._settings.append_only:
             return
+        lock_wait = LOCK_WAIT_SECONDS if wait else 0.0
         if not prune:
-            self.run(["forget", *snapshots])
+            self.run(["forget", *snapshots], QUERY_SECONDS, lock_wait)
             return
         with _prune_marker():
             try:
-                self.run(["forget", "--prune", *snapshots], PRUNE_SECONDS, LOCK_WAIT_SECONDS)
+                self.run(["forget", "--prune", *snapshots], PRUNE_SECONDS, lock_wait)
             except AgentError:
                 self._attempt(["unlock"], QUERY_SECONDS)
                 raise
