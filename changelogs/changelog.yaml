@@ -267,8 +267,8 @@ releases:
         three nodes may lack their rows.
       - backup - a backup that began during an upload of binary logs could fail. It
         now retries, and reports restic's error instead of a broken pipe.
-      - backup - ``converge`` and the deletion of expired binary logs no longer fail when
-        another node has locked the repository, as each upload of binary logs does.
+      - backup - ``converge`` no longer fails when another node has locked the repository,
+        and the deletion of expired binary logs waits up to 10 minutes for the lock.
       - backup - a new repository gets its first backup immediately. It could stay
         empty for hours while the status showed a backup in the old one.
       - backup - a slow query no longer fails a backup, and a locked repository no
