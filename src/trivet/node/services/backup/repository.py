@@ -328,7 +328,9 @@ class Repository:
         options = [word for option in self._settings.options for word in ("--option", option)]
         cache = [] if "--no-cache" in argv else ["--cache-dir", str(CACHE)]
         lock = [] if self._locks or not set(READ_ONLY_COMMANDS).intersection(argv[:2]) else ["--no-lock"]
-        return ["restic", *cache, *lock, *options, *argv]
+        # restic 0.18 otherwise reports a lock on standard output, where the message would become part of the data.
+        quiet = [] if "--json" in argv else ["--quiet"]
+        return ["restic", *cache, *lock, *quiet, *options, *argv]
 
     def _environment(self) -> dict[str, str]:
         return {
