@@ -34,7 +34,7 @@
   trivet.commerce.command:
     argv: [trivet-agent, backup, store]
   register: __backup_store
-  changed_when: (__backup_store.stdout | from_json).made
+  changed_when: __backup_store is succeeded and (__backup_store.stdout | from_json).made
   run_once: true
   when: not ansible_check_mode
 

@@ -5,4 +5,4 @@
   trivet.commerce.command:
     cmd: trivet-agent units disable mariadb --owner {{ database_disable_owner }} --expires {{ database_disable_expires_seconds }}
   register: __database_disabled
-  changed_when: (__database_disabled.stdout | from_json).changed
+  changed_when: __database_disabled is succeeded and (__database_disabled.stdout | from_json).changed

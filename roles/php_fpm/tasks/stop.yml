@@ -9,7 +9,7 @@
   trivet.commerce.command:
     argv: [trivet-agent, cron, stop]
   register: __php_fpm_crons
-  changed_when: (__php_fpm_crons.stdout | from_json).stopped | length > 0
+  changed_when: __php_fpm_crons is succeeded and (__php_fpm_crons.stdout | from_json).stopped | length > 0
 
 # The unit's drop-in sends SIGQUIT, so running requests finish first.
 - name: Stop PHP-FPM gracefully
@@ -21,4 +21,4 @@
   trivet.commerce.command:
     argv: [trivet-agent, release, stop]
   register: __php_fpm_stopped
-  changed_when: (__php_fpm_stopped.stdout | from_json).changed
+  changed_when: __php_fpm_stopped is succeeded and (__php_fpm_stopped.stdout | from_json).changed

@@ -6,7 +6,7 @@
     cmd: trivet-agent rabbitmq apply
     stdin: "{{ __rabbitmq_definitions | to_json }}"
   register: __rabbitmq_applied
-  changed_when: (__rabbitmq_applied.stdout | from_json).changed | length > 0
+  changed_when: __rabbitmq_applied is succeeded and (__rabbitmq_applied.stdout | from_json).changed | length > 0
   no_log: true
   run_once: true
   when:

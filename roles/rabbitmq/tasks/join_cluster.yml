@@ -5,7 +5,7 @@
   trivet.commerce.command:
     cmd: trivet-agent rabbitmq start
   register: __rabbitmq_begun
-  changed_when: (__rabbitmq_begun.stdout | from_json).outcome != 'nobody'
+  changed_when: __rabbitmq_begun is succeeded and (__rabbitmq_begun.stdout | from_json).outcome != 'nobody'
   throttle: 1
 
 - name: Form a new cluster if no node has cluster data

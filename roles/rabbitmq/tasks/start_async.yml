@@ -6,4 +6,4 @@
     cmd: trivet-agent rabbitmq start
   register: __rabbitmq_begun
   when: rabbitmq_enabled | bool
-  changed_when: (__rabbitmq_begun.stdout | from_json).outcome != 'nobody'
+  changed_when: __rabbitmq_begun is succeeded and (__rabbitmq_begun.stdout | from_json).outcome != 'nobody'

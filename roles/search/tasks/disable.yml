@@ -5,4 +5,4 @@
   trivet.commerce.command:
     cmd: trivet-agent units disable {{ __search_unit }} --owner {{ search_disable_owner }} --expires {{ search_disable_expires_seconds }}
   register: __search_disable
-  changed_when: (__search_disable.stdout | from_json).changed
+  changed_when: __search_disable is succeeded and (__search_disable.stdout | from_json).changed

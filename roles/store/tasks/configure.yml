@@ -66,7 +66,7 @@
           mariadb --skip-ssl {{ store_database_name }} --execute 'SHOW TABLES; SELECT COUNT(*) FROM store_product'
           curl --noproxy '*' --silent --fail --max-time 15 '127.0.0.1:{{ __store_backends.search.local }}/_cat/aliases?h=alias&s=alias'
       register: __store_setup
-      changed_when: (__store_setup.stdout | from_json).changed | length > 0
+      changed_when: __store_setup is succeeded and (__store_setup.stdout | from_json).changed | length > 0
       until: __store_setup.rc == 0
       retries: 5
       delay: 3
