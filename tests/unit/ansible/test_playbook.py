@@ -87,6 +87,25 @@ def test_a_failed_loop_reports_the_item_and_its_message(tmp_path: Path) -> None:
         run_on_controller(str(playbook), {})
 
 
+def test_a_failed_no_log_loop_reports_neither_its_item_nor_that_of_an_earlier_loop(tmp_path: Path) -> None:
+    playbook = tmp_path / "loop.yml"
+    playbook.write_text("""\
+- hosts: localhost
+  gather_facts: false
+  tasks:
+    - name: Try every node
+      ansible.builtin.fail: {msg: no response}
+      loop: [shop-1]
+      ignore_errors: true
+    - name: Set every password
+      ansible.builtin.fail: {msg: "{{ item }} is too short"}
+      loop: [hunter2]
+      no_log: true
+""")
+    with pytest.raises(PlaybookError, match=r"Set every password: failed:  \(full Ansible output"):
+        run_on_controller(str(playbook), {})
+
+
 def test_reports_diffs_and_saves_the_output_of_a_failure(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
     here = f"{{ansible_connection: local, ansible_python_interpreter: {sys.executable}}}"

@@ -71,6 +71,8 @@ class PlaybookResult:
 
 
 Listener = Callable[[PlaybookEvent], None]
+FailedItems = dict[tuple[str, str], str]
+"""The message of the first failed item of each running loop, by host and task ID."""
 
 
 def run_playbook(
@@ -104,6 +106,7 @@ def run_playbook(
     from ansible_runner.interface import init_runner
 
     result = PlaybookResult()
+    failed_items: FailedItems = {}
     base = ensure_directory(cache_directory() / "runs")
     ensure_directory(cache_directory() / "facts", 0o700)
     private_data_dir = Path(tempfile.mkdtemp(prefix="run-", dir=base))
@@ -122,7 +125,7 @@ def run_playbook(
             cmdline=" ".join(["--check"] * check + ["--diff"] * (check or diff)) or None,
             envvars=ansible_environment(),
             quiet=not verbose,
-            event_handler=lambda event: _handle_event(event, result, listener),
+            event_handler=lambda event: _handle_event(event, result, failed_items, listener),
             # ansible-runner installs its own signal handlers unless it is given a callback.
             cancel_callback=None if interruptible else (lambda: False),
             timeout=int(timeout),
@@ -168,7 +171,9 @@ def run_in_container(name: str, playbook: str, variables: Mapping[str, Any]) -> 
     return run_playbook(inventory, playbook, timeout=900)
 
 
-def _handle_event(event: Mapping[str, Any], result: PlaybookResult, listener: Listener) -> bool:
+def _handle_event(
+    event: Mapping[str, Any], result: PlaybookResult, failed_items: FailedItems, listener: Listener
+) -> bool:
     kind = event.get("event", "")
     data = event.get("event_data") or {}
     if kind == "playbook_on_task_start":
@@ -177,9 +182,15 @@ def _handle_event(event: Mapping[str, Any], result: PlaybookResult, listener: Li
         result.data.update(data.get("artifact_data") or {})
         # Events of no_log tasks hide whether they changed anything, so use Ansible's own count.
         result.changed = sum((data.get("changed") or {}).values())
+    outcome = data.get("res") or {}
+    task_key = (str(data.get("host")), str(data.get("task_uuid")))
+    # The result of a loop only says that an item failed. With ansible-core 2.21, it does not say which.
+    if kind == "runner_item_on_failed" and "censored" not in outcome:
+        item = outcome.get(outcome.get("ansible_loop_var") or "item", "an item")
+        failed_items.setdefault(task_key, f"{item}: {_failure_message(outcome)}")
     if kind not in FINAL_EVENTS:
         return True
-    outcome = data.get("res") or {}
+    item_message = failed_items.pop(task_key, "")
     state = {"runner_on_failed": "failed", "runner_on_unreachable": "unreachable"}.get(
         kind, "changed" if outcome.get("changed") else "ok"
     )
@@ -192,7 +203,7 @@ def _handle_event(event: Mapping[str, Any], result: PlaybookResult, listener: Li
         task=str(data.get("task") or ""),
         state=state,
         seconds=float(data.get("duration") or 0.0),
-        message=_failure_message(outcome) if failed else "",
+        message=(item_message or _failure_message(outcome)) if failed else "",
         diff=_format_diff(outcome.get("diff")) if state == "changed" else "",
     )
     result.tasks.append(task_event)
@@ -221,11 +232,6 @@ def _role(data: Mapping[str, Any]) -> str:
 
 
 def _failure_message(outcome: Mapping[str, Any]) -> str:
-    for item in outcome.get("results") or []:
-        # The message of a loop only says that all items completed; report the failed item.
-        if isinstance(item, Mapping) and (item.get("failed") or item.get("unreachable")):
-            subject = item.get(item.get("ansible_loop_var") or "item", "an item")
-            return f"{subject}: {_failure_message({**item, 'results': None})}"
     parts = [str(outcome.get(key) or "").strip() for key in ("msg", "stderr", "detail")]
     # A task that runs out of `until` retries has no message, or since ansible-core 2.19 a generic one.
     if outcome.get("attempts") and parts[0].endswith("Unknown error."):
