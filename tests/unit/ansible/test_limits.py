@@ -18,7 +18,8 @@ ALIASES = "a0: &a0 [x]\n" + "".join(f"a{n + 1}: &a{n + 1} [{f'*a{n}, ' * 10}]\n"
 @pytest.mark.parametrize(
     ("name", "text", "wanted"),
     [
-        ("all.yml", "a: " + "[" * 1000 + "]" * 1000, "line 1: .*more than 100 levels"),
+        # From 1,000 levels, newer versions of PyYAML reject the file with their own message.
+        ("all.yml", "a: " + "[" * 900 + "]" * 900, "line 1: .*more than 100 levels"),
         ("all.yml", ALIASES, "aliases expand to more than"),
         ("all.yml", "#" * 5 * 2**20, "is 5.0 MiB"),
         ("hosts", "#" * 5 * 2**20, "is 5.0 MiB"),
