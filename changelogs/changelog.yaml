@@ -263,12 +263,16 @@ releases:
         MariaDB of a single node.
       - agent - waiting for the repair of another node no longer uses up the attempts.
         After a partition, the last RabbitMQ broker was restarted minutes late.
+      - ansible - with ansible-core 2.21, a failed loop is reported with its item and
+        message.
       - backup - ``status`` lists tables that are not InnoDB, because a backup of
         three nodes may lack their rows.
       - backup - a backup that began during an upload of binary logs could fail. It
         now retries, and reports restic's error instead of a broken pipe.
       - backup - ``converge`` no longer fails when another node has locked the repository,
         and the deletion of expired binary logs waits up to 10 minutes for the lock.
+      - backup - on Debian 13, a restore or verification could read restic's message
+        about another node's lock as part of the data.
       - backup - a new repository gets its first backup immediately. It could stay
         empty for hours while the status showed a backup in the old one.
       - backup - a slow query no longer fails a backup, and a locked repository no
