@@ -139,9 +139,15 @@ def test_next_selects_a_piece_that_ends_before_the_deadline(repository, seconds_
     ],
 )
 def test_all_runs_the_parts_that_fit_and_reports_the_others(repository, quick_seconds, parallel_seconds, expected):
-    # `need` is called once in `quick`, and once before the parallel parts. Here it advances the shell's clock.
-    clock = f"step={quick_seconds}\nneed() {{ SECONDS=$((SECONDS + step)) step={parallel_seconds}; }}\n"
-    repository.write("tests/parts", FILES["tests/parts"] + clock)
+    # Advance the shell's clock in `quick`, and in `need`, which is called before the parallel parts.
+    clock = f"""
+eval "real_$(declare -f without_containers)"
+without_containers() {{ real_without_containers "$@"; SECONDS=$((SECONDS + {quick_seconds})); }}
+need() {{ SECONDS=$((SECONDS + {parallel_seconds})); }}
+"""
+    schedule = "tools/testing/schedule"
+    repository.write(schedule, (repository.root / schedule).read_text() + clock)
+    repository.commit()
     assert repository.test("all", "next", TRIVET_TEST_DEADLINE=str(int(time.time()) + 87 * 60)) == 0
     optional = {"default": "default", "branch": "branch", "cluster": "cluster", "a/1": "next"}
     assert "templates" in repository.pieces
