@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -43,3 +44,19 @@ def test_a_module_within_the_repository_adds_a_pattern(tmp_path: Path) -> None:
 
 def test_another_application_passes(tmp_path: Path) -> None:
     check_database(release(tmp_path, {"pub/index.php": "<?php"}), terms_of({}), "production")
+
+
+@pytest.mark.parametrize(
+    ("name", "script"),
+    [("zstd", "echo 'zstd: not found' >&2; exit 127"), ("tar", "trap '' XFSZ; ulimit -f 0; exec {} \"$@\"")],
+    ids=["no zstd", "writes fail"],
+)
+def test_an_archive_that_cannot_be_extracted_does_not_pass(tmp_path, monkeypatch, name, script):
+    built = release(tmp_path, SHOP)
+    (program := tmp_path / name).write_text(f"#!/bin/sh\n{script.format(shutil.which(name))}\n")
+    program.chmod(0o755)
+    with monkeypatch.context() as patch, pytest.raises(InputError, match="cannot read release shop-1"):
+        patch.setenv("PATH", str(tmp_path), prepend=":")
+        check_database(built, terms_of({}), "production")
+    with pytest.raises(InputError, match=r"production has MariaDB 11\.8"):
+        check_database(built, terms_of({}), "production")

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import fnmatch
+import os
 import re
 import stat
 import subprocess
@@ -11,6 +12,7 @@ import tempfile
 from contextlib import suppress
 from pathlib import Path
 
+from trivet.errors import InputError
 from trivet.node.services.application import segments
 from trivet.node.specs.database import SERIES
 from trivet.node.specs.service_spec import SettingValues
@@ -20,6 +22,8 @@ from trivet.release.runtime.magento import FILES, check_database_support
 ROOT = "app"
 """The application's directory in a release archive."""
 EXTRACT_TIMEOUT_SECONDS = 300.0
+UNMATCHED_PATTERN = ("Not found in archive", "Exiting with failure status due to previous errors")
+"""How tar reports a pattern that matches nothing, which is normal for applications other than Magento."""
 
 
 def check_database(release: Release, terms: SettingValues, where: str) -> None:
@@ -29,24 +33,34 @@ def check_database(release: Release, terms: SettingValues, where: str) -> None:
     if marker.exists():
         return
     with tempfile.TemporaryDirectory(prefix="trivet-") as directory:
-        argv = [
-            "tar",
-            "--extract",
-            "--zstd",
-            "--file",
-            str(_relevant_segments(release.archive, Path(directory) / "selected.tar.zst")),
-            "--directory",
-            directory,
-            "--no-same-owner",
-        ]
-        # Composer installs a package from the project's own repository as a symlink.
-        links = ["--no-recursion", "--anchored", "--wildcards", "--no-wildcards-match-slash", f"{ROOT}/vendor/*/*"]
-        files = ["--wildcards-match-slash", *(f"{ROOT}/{pattern}" for pattern in FILES)]
-        # tar fails if a pattern matches nothing, which is normal for applications other than Magento.
-        subprocess.run([*argv, *links, *files], capture_output=True, check=False, timeout=EXTRACT_TIMEOUT_SECONDS)
+        archive = _relevant_segments(release.archive, Path(directory) / "selected.tar.zst")
+        if archive.stat().st_size and (errors := _extract(archive, directory)):
+            raise InputError(
+                f"cannot read release {release.name} to check its database version: {errors[0]}",
+                f"check that zstd is installed, and that {tempfile.gettempdir()} has free space",
+            )
         check_database_support(Path(directory) / ROOT, terms, where)
     with suppress(OSError):
         marker.touch()
+
+
+def _extract(archive: Path, directory: str) -> list[str]:
+    """Extract ``FILES`` and the symlinks of packages. Return tar's errors."""
+    argv = ["tar", "--extract", "--zstd", "--file", str(archive), "--directory", directory]
+    options = ["--no-same-owner", "--warning=none"]
+    # Composer installs a package from the project's own repository as a symlink.
+    links = ["--no-recursion", "--anchored", "--wildcards", "--no-wildcards-match-slash", f"{ROOT}/vendor/*/*"]
+    files = ["--wildcards-match-slash", *(f"{ROOT}/{pattern}" for pattern in FILES)]
+    result = subprocess.run(
+        [*argv, *options, *links, *files],
+        capture_output=True,
+        check=False,
+        env={**os.environ, "LC_ALL": "C"},
+        errors="replace",
+        timeout=EXTRACT_TIMEOUT_SECONDS,
+    )
+    lines = result.stderr.splitlines() or [f"tar exited with code {result.returncode}"]
+    return [line for line in lines if not line.endswith(UNMATCHED_PATTERN)] if result.returncode else []
 
 
 def _relevant_segments(archive: Path, selected: Path) -> Path:
