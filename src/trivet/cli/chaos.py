@@ -130,6 +130,8 @@ def show_scenarios(output: Output, scenarios: Sequence[Scenario]) -> None:
 
 def format_event(event: Event) -> str:
     match event:
+        case ScenarioFinished() if event.row.skipped:
+            return f"skipped {event.row.scenario}: {event.row.skipped}"
         case ScenarioFinished():
             values = list(zip(COLUMNS, cells(event.row), strict=True))
             return "  " + "; ".join(f"{name} {value}" for name, value in values[1:])

@@ -177,6 +177,7 @@ def test_unsupported_scenario_is_skipped_with_a_reason(world: FakeLab) -> None:
     scenario = Scenario("clock", "resources", "x", Where.ALL, break_lab, obstacle=lambda _injector: "one clock for all")
     (row,) = run(world, scenario)
     assert row.skipped == "one clock for all" and row.ok and world.ground.done == []
+    assert [format_event(event) for event in world.events] == ["skipped clock: one clock for all"]
 
 
 @pytest.mark.parametrize("error", [KeyboardInterrupt(), GridError("no"), RuntimeError("defect")])
