@@ -230,6 +230,8 @@ releases:
       - '``trivet status`` reports a healthy environment from cached facts, with their
         age. Use ``--fresh`` to collect them again.'
       bugfixes:
+      - inventory - an INI file of hosts with a syntax error is refused. If the directory
+        had another valid file, the lines after the error were silently ignored.
       - agent - no longer kills a working service, such as the database writer, when an
         overloaded node makes the health check itself time out.
       - upscale, node replace and web scale-out - are no longer refused or halted when overloaded

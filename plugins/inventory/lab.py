@@ -78,11 +78,11 @@ class InventoryModule(BaseInventoryPlugin):
         try:
             with open(state_file, encoding="utf-8") as stream:
                 state = formats.LAB.checked(json.load(stream))
-        except formats.LaterFormat as error:
-            raise AnsibleParserError(f"{state_file} cannot be read: {error}") from error
-        except (OSError, ValueError) as error:
+        except FileNotFoundError:
             name = self.get_option("lab")
-            raise AnsibleParserError(f"no lab {name!r}: {error}. Bring it up with: trivet lab up {name}") from error
+            raise AnsibleParserError(f"no lab {name!r} at {directory}. Create it with: trivet lab up {name}") from None
+        except (formats.LaterFormat, OSError, ValueError) as error:
+            raise AnsibleParserError(f"{state_file} cannot be read: {error}") from error
         for group in ("trivet_nodes", "trivet_web"):
             self.inventory.add_group(group)
         for node in state["nodes"]:

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -60,6 +61,32 @@ def test_reports_a_yaml_error_with_file_and_line(name: str, inventory: Path) -> 
     with pytest.raises(InputError) as raised:
         load_environment(str(inventory))
     assert raised.value.message.startswith(f"{inventory / name}, line 2: column 3: mapping values are not allowed")
+
+
+@pytest.mark.parametrize(
+    ("content", "reason"),
+    [
+        ("plugin: trivet.commerce.lab\nlab: absent\n", r"no lab 'absent' at \S+ Create it with: trivet lab up absent"),
+        ("plugin: no.such.name\n", r"inventory config \S+ specifies unknown plugin 'no.such.name'"),
+        ("all: {hosts: 3}\n", r'Invalid "hosts" entry for "all" group, requires a dictionary, found "[^"]+" instead.'),
+    ],
+    ids=["lab", "plugin", "hosts"],
+)
+def test_reports_only_the_error_for_the_files_format(inventory, content, reason):
+    (inventory / "hosts.yml").write_text(content)
+    with pytest.raises(InputError) as raised:
+        load_environment(str(inventory))
+    assert re.fullmatch(reason, raised.value.message.removeprefix(f"{inventory}/hosts.yml cannot be read: "))
+
+
+@pytest.mark.parametrize("name", ["more.ini", "more"])
+def test_rejects_an_invalid_ini_file_next_to_a_valid_file(inventory, name):
+    (inventory / "known_hosts").write_text("[shop-1.example]:2222 ssh-ed25519 AAAA\n")
+    assert len(load_environment(str(inventory)).nodes) == 1
+    (inventory / name).write_text("[trivet_nodes:vars]\nansible_user admin\nansible_port=2222\n")
+    with pytest.raises(InputError) as raised:
+        load_environment(str(inventory))
+    assert raised.value.message == f"{inventory / name} cannot be read: Expected key=value, got: ansible_user admin"
 
 
 def test_suggests_a_name_for_a_mistyped_environment(inventory: Path) -> None:

@@ -6,8 +6,10 @@ from __future__ import annotations
 import difflib
 import json
 import os
+import re
 import subprocess
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -17,6 +19,11 @@ from trivet.machines.ansible.settings import QUIET, ansible_environment
 from trivet.machines.ansible.sources import check_readable, check_sources
 from trivet.model.environment import Environment
 from trivet.paths import inventories_directory, labs_directory, machine_inventories_directory
+
+PLUGIN_FAILURE = re.compile(r"^\[WARNING\]: Failed to parse inventory with '.*?(\w+)' plugin: (.+)$", re.MULTILINE)
+UNPARSED_SOURCE = re.compile(r"^\[WARNING\]: Unable to parse (.+) as an inventory source$", re.MULTILINE)
+NOTHING_PARSED = "No inventory was parsed"
+INI_SECTION = re.compile(rb"^\[(trivet_\w+|all)(:\w+)?\]", re.MULTILINE)
 
 
 def inventory_path(environment: str) -> Path:
@@ -111,9 +118,32 @@ def _run_listing(path: Path, environment: dict[str, str]) -> str:
         stdin=subprocess.DEVNULL,
         timeout=120,
     )
+    for source, reason in _unparsed_sources(completed.stderr):
+        # If another file is valid, Ansible only warns. That is fine for keys and the like, but not for lists of hosts.
+        if NOTHING_PARSED in completed.stderr or _has_inventory_section(source):
+            raise InputError(f"{source} cannot be read: {reason}")
     if completed.returncode != 0:
         raise InputError(f"{path} cannot be read: {_extract_errors(completed.stderr)}")
     return completed.stdout
+
+
+def _unparsed_sources(stderr: str) -> Iterator[tuple[Path, str]]:
+    """Yield each file that Ansible could not parse, with the reason. Omit the errors of plugins for other formats."""
+    start = 0
+    for match in UNPARSED_SOURCE.finditer(stderr):
+        source, errors = Path(match[1]), dict(PLUGIN_FAILURE.findall(stderr, start, match.start()))
+        start = match.end()
+        if errors.get("yaml", "").startswith("Plugin configuration"):
+            plugin = "auto"
+        else:
+            plugin = "ini" if "yaml" not in errors or _has_inventory_section(source) else "yaml"
+        if plugin in errors:
+            yield source, errors[plugin].removeprefix("Failed to parse inventory: ")
+
+
+def _has_inventory_section(path: Path) -> bool:
+    """Return whether a file has an INI section for one of Trivet's groups, or for all hosts."""
+    return os.access(path, os.R_OK) and path.is_file() and bool(INI_SECTION.search(path.read_bytes()))
 
 
 def _extract_errors(stderr: str) -> str:
