@@ -230,6 +230,8 @@ releases:
       - '``trivet status`` reports a healthy environment from cached facts, with their
         age. Use ``--fresh`` to collect them again.'
       bugfixes:
+      - branches - a push that built several container templates could fail with "container
+        is not running", because it mistook a template that was stopping for an expired one.
       - inventory - an INI file of hosts with a syntax error is refused. If the directory
         had another valid file, the lines after the error were silently ignored.
       - agent - no longer kills a working service, such as the database writer, when an

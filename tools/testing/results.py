@@ -48,12 +48,17 @@ NEVER_COVERED = (
     "tools/testing/*",
 )
 COVERED_BY_ALL = ("docs/examples/*", "molecule/shared/*", "tests/applications/*")
+PARTS_WITH_BRANCHES = (
+    *("api", "branches", "console-lab", "features", "first-day", "installed"),
+    *("magento", "members", "push", "takeover", "third-parties", "versions"),
+)
 ONLY_COVERED_BY = {
+    "src/trivet/branches/images.py": tuple(f"{part}/*" for part in PARTS_WITH_BRANCHES),
     "src/trivet/changes/grow/*": ("grow/*", "hetzner/*"),
     "playbooks/grow/*": ("grow/*", "hetzner/*"),
     "src/trivet/console_backend/watch.py": ("console-lab/*", "features/[127]", "third-parties/*"),
 }
-"""Product code that only one command runs, and the pieces that use this command."""
+"""Product code that only one command or feature runs, and the pieces that use it."""
 TEST_FILES = "*/test_*.py"
 PIECE_MARK = re.compile(r"pytest\.mark\.piece\(number=(\d+)\)")
 MODULE = re.compile(r"\b(tests(?:\.\w+)*)(?: import (\([^)]*|.*))?")

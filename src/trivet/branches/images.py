@@ -314,7 +314,8 @@ def _mark_complete(name: str, member: str = FIRST) -> None:
     run(_incus(member, "config", "set", name, f"{COMPLETE_KEY}=true"))
     # Environments do not depend on the template that they were copied from.
     for template in json.loads(run(_incus(member, "list", f"^{PREFIX}", "--format", "json"))):
-        if is_old(template["created_at"]):
+        # Incus lists a container that it cannot query, such as one that is stopping, without config and as of year 1.
+        if template.get("config") and is_old(template["created_at"]):
             _delete(template["name"], member)
 
 

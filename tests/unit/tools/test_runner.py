@@ -243,6 +243,19 @@ def test_console_polling_makes_every_piece_that_starts_a_console_stale():
             assert not belongs_to_other_pieces(piece, f"tests/{file.parent.name}", CONSOLE_POLLING), file
 
 
+def test_branch_templates_make_every_long_part_that_mentions_a_branch_stale():
+    long_parts = re.findall(r"^([a-z-]+)/1\t", (collection_root() / "tests/results.tsv").read_text(), re.MULTILINE)
+    stale = {
+        part: not belongs_to_other_pieces(f"{part}/1", f"tests/{part}", "src/trivet/branches/images.py")
+        for part in long_parts
+        for file in collection_root().glob(f"tests/{part.replace('-', '_')}/*.py")
+        if re.search(r"(?i)\bbranch|tests\.push", file.read_text())
+    }
+    assert "push" in stale
+    assert all(stale.values()), stale
+    assert belongs_to_other_pieces("power/1", "tests/power", "src/trivet/branches/images.py")
+
+
 MARKED = "@pytest.mark.piece(number=2)\ndef test_marked(): ...\n"
 
 
