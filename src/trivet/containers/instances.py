@@ -19,6 +19,8 @@ from trivet.node.common.wait import attempts, wait_until
 
 START_SECONDS = 60
 STOP_SECONDS = 180
+UNREADABLE_SECONDS = 3
+"""How long to wait for an instance that Incus lists without its config, as it does for about a second in a stop."""
 FILE_SYSTEM_SIZE = "30GiB"
 """Maximum size; the backing file is sparse."""
 VOLUME = "data"
@@ -48,7 +50,10 @@ class Instance:
 
 def list_instances() -> dict[str, Instance]:
     """Return the instances of all grids on this machine, by name."""
-    rows: list[dict[str, Any]] = json.loads(run(["incus", "list", "--format", "json"]))
+    for _ in attempts(UNREADABLE_SECONDS, 0.2):
+        rows: list[dict[str, Any]] = json.loads(run(["incus", "list", "--format", "json"]))
+        if not any(row["status"] == "Error" and not row.get("config") for row in rows):
+            break
     instances = {}
     for row in rows:
         # An instance that another process is still creating has no config yet.
