@@ -230,6 +230,10 @@ releases:
       - '``trivet status`` reports a healthy environment from cached facts, with their
         age. Use ``--fresh`` to collect them again.'
       bugfixes:
+      - database - a connection that arrived during a switchover could revert the proxies to
+        the old writer, and a persistent client of another node could then halt the rollout.
+        Run ``trivet converge`` to update HAProxy's configuration.
+      - lab - a node is no longer reported as missing while it stops.
       - branches - a push that built several container templates could fail with "container
         is not running", because it mistook a template that was stopping for an expired one.
       - inventory - an INI file of hosts with a syntax error is refused. If the directory

@@ -61,7 +61,7 @@ def main() -> None:
     reload()
     time.sleep(3)
     print("outlive the reload:", writes.poll() is None and reads.poll() is None)
-    print("in flight:", command.in_flight(Runtime(), "db_writer"))
+    print("in flight:", command.in_flight(Runtime(), "db_writer") == {FIRST.name: 1})
     write_to(THIRD.name)
     print("ends with a switchover:", soon(writes.poll))
     writes = session(WRITER)

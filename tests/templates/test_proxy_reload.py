@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reloading HAProxy closes no database session, on either Debian release."""
+"""Database sessions during an HAProxy reload and a switchover, on both Debian releases."""
 
 from __future__ import annotations
 
@@ -27,14 +27,11 @@ mariadbd --no-defaults --user=root --datadir=/run/data --port=3307 --skip-grant-
 until mariadb --no-defaults --skip-ssl --execute 'DO 0' 2>/dev/null; do kill -0 $!; sleep 0.1; done
 python3 -m trivet.node.agent serve &
 haproxy -W -f {HAPROXY_FILE.default} -p /run/haproxy.pid -S {HAPROXY_MASTER_SOCKET.default} >>log 2>&1 &
-python3 reloading.py || tail -n 30 log >&2"""
+python3 {{script}} || tail -n 30 log >&2"""
+RELEASES = pytest.mark.parametrize("release", ["daemons", "daemons_of_trixie"])
 
 
-@pytest.mark.parametrize("release", ["daemons", "daemons_of_trixie"])
-def test_sessions_survive_a_reload_and_end_with_their_server(
-    release: str, request: pytest.FixtureRequest, production: Environment
-) -> None:
-    root = request.getfixturevalue(release)
+def assert_script_prints(root, production: Environment, script: str, lines: list[str]) -> None:
     own, *others = map(production.address, production.nodes)
     proxy = production.written("haproxy", haproxy_hard_stop_after_seconds=1)[str(HAPROXY_FILE.default)].lines
     files = {
@@ -46,17 +43,34 @@ def test_sessions_survive_a_reload_and_end_with_their_server(
         folder = root.root / FOLDER.lstrip("/")
         shutil.rmtree(folder, ignore_errors=True)
         shutil.copytree(ROOT / "src/trivet", folder / "trivet")
-        shutil.copy(Path(__file__).with_name("reloading.py"), folder)
+        for name in ("reloading.py", "holding.py"):
+            shutil.copy(Path(__file__).with_name(name), folder)
         root.write(files)
-        result = root.check(COMMAND.format(others=" ".join(others)), own, 180)
+        result = root.check(COMMAND.format(others=" ".join(others), script=script), own, 180)
         shutil.rmtree(folder)
-    assert result.stdout.splitlines() == [
+    assert result.stdout.splitlines() == lines, result.stdout + result.stderr[-3000:]
+
+
+@RELEASES
+def test_sessions_survive_a_reload_and_end_with_their_server(
+    release: str, request: pytest.FixtureRequest, production: Environment
+) -> None:
+    lines = [
         "outlive the reload: True",
-        "in flight: 1",
+        "in flight: True",
         "ends with a switchover: True",
         "ends with its node: True",
         "others go on: True",
-    ], result.stdout + result.stderr[-3000:]
+    ]
+    assert_script_prints(request.getfixturevalue(release), production, "reloading.py", lines)
+
+
+@RELEASES
+def test_held_connection_does_not_send_the_old_writer_to_peers(
+    release: str, request: pytest.FixtureRequest, production: Environment
+) -> None:
+    lines = ["sent by a connection: True", "sent by a held connection: False", "held connection continues: True"]
+    assert_script_prints(request.getfixturevalue(release), production, "holding.py", lines)
 
 
 def test_agent_closes_sessions_of_the_same_backends_as_haproxy(production: Environment) -> None:

@@ -126,7 +126,8 @@ def test_haproxy_backend_lists_and_checks_every_node(backend: str, production: E
         # The web hold server is not a backup: the page cache must see when no web server is up.
         assert ("weight" if backend == "web" else "backup") in extra[0]
         overload = " || { nbsrv(web) lt 1 }" if backend == "web" else ""
-        assert f"use-server hold if !{{ srv_is_up(handover/{backend}) }}{overload}" in section
+        action = "tcp-request content set-var(txn.held) bool(true)" if backend == "db_writer" else "use-server hold"
+        assert f"{action} if !{{ srv_is_up(handover/{backend}) }}{overload}" in section
 
 
 def test_haproxy_has_exactly_the_backends_of_the_specs(production: Environment) -> None:
@@ -147,7 +148,8 @@ def test_haproxy_keeps_one_writer_that_all_proxies_agree_on(production: Environm
         sections = haproxy(production, node)
         writer = sections["backend db_writer"]
         assert any(re.fullmatch(r"stick-table type integer size \S+ nopurge peers trivet", line) for line in writer)
-        assert "stick on int(1)" in writer
+        assert "use-server hold if { var(txn.held) -m found }" in writer
+        assert "stick on int(1) unless { var(txn.held) -m found }" in writer
         assert "on-marked-down shutdown-sessions" in next(line for line in writer if line.startswith("default-server"))
         assert ["backup" in words for words in servers(writer)] == [False, True, True, True]
         assert "non-stick" in servers(writer)[-1]

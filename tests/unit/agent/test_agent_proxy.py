@@ -194,6 +194,16 @@ def test_counts_sessions_of_old_workers_as_active(
     assert wait_idle("one") == {"done": False, "why": "web: 2 sessions"}
 
 
+def test_hold_counts_connections_by_server(
+    former: list[Runtime], monkeypatch: pytest.MonkeyPatch, runtime: FakeRuntime
+) -> None:
+    held = {"redis_session_primary": {"spliced": {"one": 1, "two": 4}}}
+    monkeypatch.setattr(proxy, "query_local_agent", lambda _question: held)
+    former.append(FakeOldWorker(2))
+    response = proxy.run_hold(argparse.Namespace(backend="redis_session_primary", wait=0.0), {})
+    assert (response["in_flight"], response["by_server"]) == (7, {"one": 3, "two": 4})
+
+
 def server(backend: str, *, weight: int = 100, sessions: int = 0, status: str = "UP") -> Server:
     return Server(backend, "one", 1, status, False, weight, sessions, "10.0.0.1:1", "")
 

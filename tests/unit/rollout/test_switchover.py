@@ -36,7 +36,8 @@ class Agents:
 
     Args:
         clients: one response per query about database clients; afterwards there are no clients.
-        in_flight: the proxies' response to each wait for connections in flight.
+        in_flight: the first proxy's response to each wait for connections in flight: by server, or the total, as an
+            older agent reports it.
         kept: the writer that the proxies revert to after each release; afterwards they keep the requested one.
         releases: each node's Debian release.
         consumers: the number of queue consumers on the first node.
@@ -48,7 +49,7 @@ class Agents:
         refused: str = "",
         writer: str = "node-1",
         clients: Iterable[dict[str, Any]] = (),
-        in_flight: Iterable[int] = (),
+        in_flight: Iterable[int | dict[str, int]] = (),
         kept: Iterable[str] = (),
         releases: Mapping[str, str] | None = None,
         consumers: int = 0,
@@ -101,6 +102,8 @@ class Agents:
         left = next(self.in_flight, 0) if "--wait" in words and words[0] == "proxy" else 0
         said = {"writer": self.writer, "settled": True, "applied": True, "done": True, "in_flight": 0, "ended": 0}
         first = {**said, "in_flight": left, "ended": self.consumers}
+        if isinstance(left, dict):
+            first |= {"in_flight": sum(left.values()), "by_server": left}
         return {node.name: first if node.name == "node-1" else said for node in nodes}
 
     def in_parallel(self, question: Callable[[Node], Any], nodes: Iterable[Node]) -> list[Any]:
@@ -322,6 +325,18 @@ def test_repeats_switchover_when_proxies_revert(monkeypatch: pytest.MonkeyPatch)
         "proxy release db_writer --ready node-1,node-3",
     ]
     assert agents.writer == "node-1"
+
+
+def test_connection_to_another_node_does_not_block_a_switchover(monkeypatch: pytest.MonkeyPatch) -> None:
+    agents = Agents(REPLICAS, writer="node-2", kept=["node-2"], in_flight=[{}, *3 * [{"node-1": 2}]])
+    hand_over(monkeypatch, agents)
+    assert agents.writer == "node-1"
+
+
+def test_counts_only_connections_to_the_old_writer(monkeypatch: pytest.MonkeyPatch) -> None:
+    agents = Agents(REPLICAS, writer="node-2", in_flight=3 * [{"node-1": 2, "node-2": 3}])
+    with pytest.raises(ChangeHalted, match=r"^3 connections to db_writer did not finish"):
+        hand_over(monkeypatch, agents)
 
 
 def test_halts_when_proxies_keep_reverting(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -223,7 +223,10 @@ class NodeContext:
         return ready
 
     def _hold(self, backend: str, clients: ClientCommands, newest: int) -> int:
-        """Hold a backend on every proxy and return how many connections are still in flight after the wait."""
+        """Hold a backend on every proxy and return how many connections to this node are in flight after the wait.
+
+        A persistent client may be connected to a node that was the writer earlier. The switchover does not affect it.
+        """
         seconds = IN_FLIGHT_SECONDS
         if newest:
             # Hold first, so that closed clients wait when they reconnect.
@@ -233,7 +236,11 @@ class NodeContext:
             seconds = max(MIN_IN_FLIGHT_SECONDS, IN_FLIGHT_SECONDS - (time.monotonic() - started))
         arguments = ("proxy", "hold", backend, "--wait", str(round(seconds, 3)))
         responses = self.every_agent(*arguments, timeout=seconds + 15)
-        return sum(int(response["in_flight"]) for response in responses.values())
+        # Older agents report only the total.
+        return sum(
+            int(response["by_server"].get(self.node.name, 0) if "by_server" in response else response["in_flight"])
+            for response in responses.values()
+        )
 
     def _clients_suffix(self, clients: ClientCommands) -> str:
         try:

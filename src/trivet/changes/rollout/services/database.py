@@ -41,8 +41,8 @@ def record_clients(context: NodeContext) -> None:
 def _move_writer(context: NodeContext) -> None:
     """Repeat the switchover until the proxies keep the new writer.
 
-    The proxies share a stick table. An update sent just before the switchover can arrive just after it and revert all
-    of them to the old writer. This happens with HAProxy 2.6 under very low load.
+    The proxies share a stick table, and a late update can revert them to the old writer. With the HAProxy configuration
+    of an earlier release, every held connection sends such an update.
     """
     for _ in range(MAX_SWITCHOVERS):
         context.switch_over_safely(

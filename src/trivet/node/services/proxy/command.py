@@ -15,6 +15,7 @@ import contextlib
 import json
 import socket
 import time
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
@@ -95,15 +96,16 @@ def run_hold(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, 
         for worker in (runtime, *list_old_workers()):
             end_half_closed(worker, worker.servers(args.backend))
         time.sleep(POLL_SECONDS)
-    return {"backend": args.backend, "held": True, "in_flight": remaining}
+    return {"backend": args.backend, "held": True, "in_flight": remaining.total(), "by_server": dict(remaining)}
 
 
-def in_flight(runtime: Runtime, backend: str) -> int:
-    """Count a backend's active connections: in HAProxy, in its old workers, and through the hold port."""
-    sessions = sum(item.sessions for worker in (runtime, *list_old_workers()) for item in worker.servers(backend))
+def in_flight(runtime: Runtime, backend: str) -> Counter[str]:
+    """Count a backend's active connections by server: in HAProxy, in its old workers, and through the hold port."""
+    sessions: Counter[str] = Counter()
+    for worker in (runtime, *list_old_workers()):
+        sessions.update({item.name: item.sessions for item in worker.servers(backend)})
     held = query_local_agent("held") or {}
-    spliced: dict[str, int] = held.get(backend, {}).get("spliced", {})
-    return sessions + sum(spliced.values())
+    return sessions + Counter(held.get(backend, {}).get("spliced", {}))
 
 
 def run_release(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
