@@ -85,6 +85,9 @@ class State(IntEnum):
     CURRENT = 4
 
 
+STALE_NOTES = {State.TESTS_CHANGED: "  tests changed since", State.CODE_CHANGED: "  code changed since"}
+
+
 def git(*arguments: str) -> str:
     """Run a Git command and return its output."""
     return subprocess.run(["git", *arguments], check=True, capture_output=True, text=True).stdout.strip()
@@ -216,16 +219,18 @@ def next_piece(folders: Mapping[str, str]) -> str:
 def print_status(folders: Mapping[str, str]) -> bool:
     """Print the recorded results, and return whether every piece has passed."""
     results = {piece: result for piece, result in read().items() if piece in folders}
-    for piece, folder in folders.items():
+    states = dict(by_urgency(folders))
+    for piece in folders:
         if (result := results.get(piece)) is None:
             print(f"{piece:<18}not run")
             continue
-        note = {State.TESTS_CHANGED: "  tests changed since", State.CODE_CHANGED: "  code changed since"}
         columns = f"{piece:<18}{result.result:<8}{result.seconds:>5} s  {result.commit}  {result.finished}"
-        print(columns + note.get(state(result, folder), ""))
+        print(columns + STALE_NOTES.get(states[piece], ""))
     passed = sum(result.result == PASSED for result in results.values())
     minutes = round(sum(int(result.seconds) for result in results.values()) / 60)
-    counts = f"{passed} passed, {len(results) - passed} failed, {len(folders) - len(results)} not run"
+    stale = sum(piece_state in STALE_NOTES for piece_state in states.values())
+    stale_note = f" ({stale} stale: run `bin/test stale`)" if stale else ""
+    counts = f"{passed} passed{stale_note}, {len(results) - passed} failed, {len(folders) - len(results)} not run"
     print(f"{counts}; {minutes} minutes in all")
     return passed == len(folders)
 

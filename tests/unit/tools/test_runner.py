@@ -96,7 +96,7 @@ def test_stale_continues_after_a_failure_and_repeats_only_that_piece(repository)
     (repository.root / ".cache/fail-b").unlink()
     repository.commit()
     assert repository.test("stale") == 0 and repository.pieces == ["b/1"]
-    assert repository.test("--status") == 0 and "3 passed" in repository.output and "changed" not in repository.output
+    assert repository.test("--status") == 0 and "3 passed," in repository.output and "changed" not in repository.output
 
 
 def test_next_selects_failed_then_changed_tests_then_the_oldest(repository):
@@ -166,6 +166,7 @@ def test_all_fails_if_a_part_fails(repository, part):
 def test_a_result_of_an_unknown_commit_is_stale(repository):
     repository.write("tests/results.tsv", FILES["tests/results.tsv"] + "a/1\t0123456789\tpassed\t1\t2020\n")
     assert repository.test("--status") == 1 and re.search(r"a/1 .* code changed since", repository.output)
+    assert "1 passed (1 stale: run `bin/test stale`), 0 failed, 2 not run" in repository.output
 
 
 def test_uncommitted_code_is_not_recorded(repository):
