@@ -52,9 +52,11 @@ def test_the_growth_is_finished_without_a_failed_request(server: Server) -> None
         run = Run(*server.grow)
         for step in STEPS:
             run.until("step begins", step=step)
-            # Most steps have changed something by then, and none has ended.
-            time.sleep(4)
+            # Most steps have changed something after 4 s, but the last ones can end sooner.
+            time.sleep(1 if step in (Step.TRAFFIC, Step.HEALTH) else 4)
             kill(server, run)
+            ended = [event["step"] for event in run.events if event["event"] == "step ends"]
+            assert step not in ended, f"{step} ended before the kill"
             run = Run("grow", server.env, "--resume", "--yes")
         assert run.ended() == 0, run.error
 

@@ -18,6 +18,8 @@ from trivet.node.specs.files import BRICK
 
 pytestmark = pytest.mark.piece(number=3)
 OFF_SECONDS = 20
+SHORT_STEPS = (Step.TRAFFIC, Step.HEALTH)
+"""These can end within 3 s."""
 FREEZE_BETWEEN_WEIGHT_CHANGES = """
 until mariadb --skip-ssl -Ne "SHOW STATUS LIKE 'wsrep_cluster_weight'" | grep -qw '[34]'; do sleep 0.02; done
 kill -STOP "$(systemctl show --value -p MainPID mariadb)"
@@ -43,13 +45,15 @@ def test_the_shop_serves_and_the_growth_is_finished(server: Server) -> None:
                 on(name, FREEZE_BETWEEN_WEIGHT_CHANGES)
             if step is Step.FILES:
                 on(name, FREEZE_DURING_ADD_BRICK)
-            time.sleep(4)
+            time.sleep(1 if step in SHORT_STEPS else 4)
+            # The run stops after this step, even if the step succeeds. The next step gets its own power cut.
+            run.process.terminate()
+            ended = [event["step"] for event in run.events if event["event"] == "step ends"]
+            assert step not in ended, f"{step} ended before the power cut"
             power_off(name)
             time.sleep(OFF_SECONDS)
             served[step] = subprocess.run(health_page).returncode == 0
             instances.start(name)
-            # A step that did not need the node has ended. The run is then stopped at the next one.
-            run.process.terminate()
             if run.ended() == 0:
                 return
             print(f"{step}: {run.error}")
