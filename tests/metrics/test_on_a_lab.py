@@ -15,7 +15,16 @@ import pytest
 
 from tests.failures.commands import Run, healthy, incus, on, trivet
 from tests.labs import converged
-from tests.metrics.traffic import WITH_ALERTS, alerts, clear_alerts, customers, eventually, get, with_slow_pages
+from tests.metrics.traffic import (
+    ALERTS,
+    WITH_ALERTS,
+    alerts,
+    clear_alerts,
+    customers,
+    eventually,
+    get,
+    with_slow_pages,
+)
 from tests.templates.edge import until
 from trivet.api import load_environment, measured
 from trivet.model import Environment
@@ -23,7 +32,9 @@ from trivet.operations.metrics import query
 from trivet.operations.runs import runs
 
 LAB = "measured"
-SETTINGS = f"""{WITH_ALERTS}php_fpm_max_children: 16
+WITH_LOCKED_ALERTS = WITH_ALERTS.replace("command: [", f"command: [flock, {ALERTS}, ")
+"""Several rules fire together here. Without a lock, their receivers can write two alerts to one line."""
+SETTINGS = f"""{WITH_LOCKED_ALERTS}php_fpm_max_children: 16
 trivet_autoscale: {{max: 1, calm_seconds: 60}}
 """
 SIDE_BY_SIDE = """import http.client, statistics, sys, time, uuid
