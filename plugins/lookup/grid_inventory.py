@@ -170,7 +170,9 @@ class LookupModule(LookupBase):
     @staticmethod
     def _listing(source: Path) -> dict[str, Any]:
         venv_program = Path(sys.executable).parent / "ansible-inventory"
-        command = [str(venv_program) if venv_program.exists() else "ansible-inventory", "-i", str(source), "--list"]
+        program = str(venv_program) if venv_program.exists() else "ansible-inventory"
+        # Since ansible-core 2.22, printed output has vaulted values masked, even within other values. A file does not.
+        command = [program, "-i", str(source), "--list", "--output=/dev/stdout"]
         process = subprocess.run(command, capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL)
         if process.returncode != 0:
             raise AnsibleLookupError(f"{source} cannot be read: {' '.join(process.stderr.split())[-600:]}")

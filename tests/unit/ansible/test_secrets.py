@@ -34,7 +34,7 @@ def environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Environment:
 def plain_vault(monkeypatch: pytest.MonkeyPatch) -> None:
     """Skip encryption: each ansible-vault call takes a second."""
     monkeypatch.setattr(
-        secrets, "_run_ansible_vault", lambda verb, path, text="": path.read_text() if verb == "view" else text
+        secrets, "_run_ansible_vault", lambda verb, path, text="": path.read_text() if verb == "decrypt" else text
     )
 
 

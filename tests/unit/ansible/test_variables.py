@@ -19,7 +19,7 @@ from trivet.model import Environment, Node
 @pytest.fixture
 def environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Environment:
     monkeypatch.setattr(
-        secrets, "_run_ansible_vault", lambda verb, path, text="": path.read_text() if verb == "view" else text
+        secrets, "_run_ansible_vault", lambda verb, path, text="": path.read_text() if verb == "decrypt" else text
     )
     folder = tmp_path / "group_vars" / "all"
     folder.mkdir(parents=True)

@@ -28,7 +28,7 @@ def contracts(monkeypatch: pytest.MonkeyPatch) -> None:
 def plain_vault(monkeypatch: pytest.MonkeyPatch) -> None:
     """A vault that does not encrypt."""
     monkeypatch.setattr(
-        secrets, "_run_ansible_vault", lambda verb, path, text="": path.read_text() if verb == "view" else text
+        secrets, "_run_ansible_vault", lambda verb, path, text="": path.read_text() if verb == "decrypt" else text
     )
 
 

@@ -104,7 +104,7 @@ class Programs:
         if self.internals.PROBE_MODULE in argv:
             options = [re.sub(r"https?://[^,]+", self.shop_url, word) for word in argv[: argv.index("--")]]
             return [*options, self.shop_url]
-        return argv if argv[-1] in ("--list", self.internals.RUNNER_MODULE) else "search.deb"
+        return argv if "--list" in argv or argv[-1] == self.internals.RUNNER_MODULE else "search.deb"
 
     def _ssh(self, argv, stdin):
         if "-O" in argv or "-N" in argv:

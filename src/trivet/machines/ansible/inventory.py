@@ -20,6 +20,8 @@ from trivet.machines.ansible.sources import check_readable, check_sources
 from trivet.model.environment import Environment
 from trivet.paths import inventories_directory, labs_directory, machine_inventories_directory
 
+LIST_OPTIONS = ("--list", "--output=/dev/stdout")
+"""Since ansible-core 2.22, printed output has every vaulted value masked, even within other values. A file does not."""
 PLUGIN_FAILURE = re.compile(r"^\[WARNING\]: Failed to parse inventory with '.*?(\w+)' plugin: (.+)$", re.MULTILINE)
 UNPARSED_SOURCE = re.compile(r"^\[WARNING\]: Unable to parse (.+) as an inventory source$", re.MULTILINE)
 NOTHING_PARSED = "No inventory was parsed"
@@ -110,7 +112,7 @@ def inventory_listing(path: Path) -> dict[str, Any]:
 def _run_listing(path: Path, environment: dict[str, str]) -> str:
     completed = subprocess.run(
         # -P: the script's sibling modules must not shadow the standard library.
-        [sys.executable, "-P", str(Path(__file__).with_name("listing.py")), "-i", str(path), "--list"],
+        [sys.executable, "-P", str(Path(__file__).with_name("listing.py")), "-i", str(path), *LIST_OPTIONS],
         env=environment,
         capture_output=True,
         text=True,

@@ -129,7 +129,7 @@ def check_secrets(environment: Environment, optional: tuple[str, ...] = ()) -> N
 
 def read_vault(path: Path) -> dict[str, Any]:
     """Decrypt and parse a vault file. The result always has the key ``trivet_secrets``."""
-    content = yaml.load(_run_ansible_vault("view", path), Loader=Loader) or {}
+    content = yaml.load(_run_ansible_vault("decrypt", path), Loader=Loader) or {}
     return {**content, "trivet_secrets": content.get("trivet_secrets") or {}}
 
 
@@ -141,9 +141,12 @@ def write_vault(path: Path, content: Mapping[str, Any]) -> None:
 
 
 def _run_ansible_vault(action: str, path: Path, text: str = "") -> str:
-    """Decrypt a file (``view``) or encrypt a text (``encrypt``). The plaintext is never written to disk."""
+    """Decrypt a file (``decrypt``) or encrypt a text (``encrypt``). The plaintext is never written to disk.
+
+    Since ansible-core 2.22, ``view`` masks the vault password wherever it occurs in a value.
+    """
     completed = subprocess.run(
-        [ansible_executable("ansible-vault"), action, str(path) if action == "view" else "--output=-"],
+        [ansible_executable("ansible-vault"), action, "--output=-", str(path) if action == "decrypt" else "-"],
         env={**os.environ, **ansible_environment(), **QUIET},
         capture_output=True,
         encoding="utf-8",
@@ -155,5 +158,5 @@ def _run_ansible_vault(action: str, path: Path, text: str = "") -> str:
         stderr = " ".join(completed.stderr.split())[-300:]
         password_file = ansible_environment()["ANSIBLE_VAULT_PASSWORD_FILE"]
         message = f"{path} cannot be opened with the vault password in {password_file}: {stderr}"
-        raise InputError(message) if action == "view" else TrivetError(message)
+        raise InputError(message) if action == "decrypt" else TrivetError(message)
     return completed.stdout
