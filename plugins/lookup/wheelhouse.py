@@ -11,12 +11,12 @@ version_added: 0.2.0
 short_description: Build a tar file with wheels of Trivet and its dependencies
 description:
   - Builds a wheel from the collection's checkout, or from the installed version, and downloads the wheels of its
-    dependencies with the controller's pip configuration.
+    dependencies, in the versions of C(requirements.lock), with the controller's pip configuration.
   - The machine that installs them needs no access to a package registry.
   - The result is cached by source and Python version.
 options:
   _terms:
-    description: Python version of the target machine, such as C(3.13). The controller's must not be newer.
+    description: Python version of the target machine, such as C(3.13).
     required: true
 """
 
@@ -43,6 +43,8 @@ import sys
 import tarfile
 import tempfile
 import zipfile
+from collections.abc import Iterable
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -50,13 +52,16 @@ from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 from ansible_collections.trivet.commerce.plugins.plugin_utils.source import module
 
+# ansible-core depends on packaging, but ansible-test imports plugins without it.
+with suppress(ImportError):
+    from packaging.requirements import Requirement
+    from packaging.utils import canonicalize_name
+
 SOURCE_PATHS = (
     *("pyproject.toml", "requirements.lock", "galaxy.yml", "src/trivet", "meta", "roles", "playbooks", "plugins"),
     *("inventories", "packaging", "demo"),
 )
 """The wheel's sources, and the files that pin its dependencies."""
-LOCK_PYTHON_VERSION = "3.11"
-"""The Python version for which requirements.lock was generated (bin/environment)."""
 
 
 def source_digest(checkout: Path, python: str) -> str:
@@ -104,15 +109,51 @@ def built(directory: Path, checkout: Path) -> Path:
     return next(directory.glob("trivet-*.whl"))
 
 
+def applicable(lines: Iterable[str], python: str, extra: str = "") -> list[Requirement]:
+    """Parse requirements, and return those that apply to a Python version and an extra."""
+    parts = [*python.split("."), "0"]
+    environment = {"python_version": ".".join(parts[:2]), "python_full_version": ".".join(parts[:3]), "extra": extra}
+    requirements = [Requirement(line) for line in lines if line and not line.startswith("#")]
+    return [item for item in requirements if item.marker is None or item.marker.evaluate(environment)]
+
+
+def declared_dependencies(directory: Path, name: str) -> list[str]:
+    """Return the requirements in the metadata of a package's wheel."""
+    wheel = next(path for path in directory.glob("*.whl") if canonicalize_name(path.name.split("-")[0]) == name)
+    return next(iter(importlib.metadata.distributions(path=[str(wheel)]))).requires or []
+
+
+def download_dependencies(directory: Path, lock: Path, python: str) -> None:
+    """Download the dependencies of the Trivet wheel in a directory, for another Python version.
+
+    pip cannot resolve them: it evaluates environment markers for the controller's Python (pypa/pip#11010).
+    """
+    locked = applicable(lock.read_text(encoding="utf-8").splitlines(), python)
+    pins = {str(canonicalize_name(item.name)): f"{item.name}{item.specifier}" for item in locked}
+    options = ["--no-deps", "--only-binary=:all:", "--python-version", python, "--dest", str(directory)]
+    seen = pending = {("trivet", "console")}
+    while pending:
+        needed = {
+            (str(canonicalize_name(item.name)), item_extra)
+            for name, extra in pending
+            for item in applicable(declared_dependencies(directory, name), python, extra)
+            for item_extra in item.extras or [""]
+        }
+        names = {name for name, extra in needed} - {name for name, extra in seen}
+        if missing := names - pins.keys():
+            raise AnsibleLookupError(f"{lock} has no version of {', '.join(sorted(missing))} for Python {python}")
+        if names:
+            pip("download", *options, *(pins[name] for name in sorted(names)))
+        pending, seen = needed - seen, seen | needed
+
+
 def fetch_wheels(directory: Path, checkout: Path, python: str) -> None:
     """Put the wheels of Trivet and its dependencies into a directory."""
-    requirement = (
-        str(built(directory, checkout)) if (checkout / "pyproject.toml").is_file() else str(repacked(directory))
-    )
-    lock = checkout / "requirements.lock"
-    locked = ["--constraint", str(lock)] if python == LOCK_PYTHON_VERSION and lock.is_file() else []
-    requirement += "[console]"
-    pip("download", "--only-binary=:all:", "--python-version", python, "--dest", str(directory), *locked, requirement)
+    if (checkout / "pyproject.toml").is_file():
+        built(directory, checkout)
+    else:
+        repacked(directory)
+    download_dependencies(directory, checkout / "requirements.lock", python)
 
 
 class LookupModule(LookupBase):
@@ -121,13 +162,6 @@ class LookupModule(LookupBase):
         if len(terms) != 1:
             raise AnsibleLookupError("wheelhouse takes one term, the Python version")
         python = str(terms[0])
-        # pip evaluates environment markers for the controller's Python (pypa/pip#11010). An older Python needs every
-        # dependency that a newer one does, but not the reverse.
-        if [int(part) for part in python.split(".")] < list(sys.version_info[:2]):
-            raise AnsibleLookupError(
-                f"the grid machine has Python {python}, which is older than the controller's: use a controller with"
-                f" Python {python}, or a grid machine with a newer Debian"
-            )
         checkout = Path(__file__).resolve().parents[2]
         digest = source_digest(checkout, python)
         file = module("trivet.paths").cache_directory() / "wheelhouse" / f"{digest}.tar"

@@ -6,7 +6,6 @@ from __future__ import annotations
 import json
 import ssl
 import subprocess
-import sys
 from collections.abc import Iterator
 from urllib.request import ProxyHandler, Request, build_opener
 
@@ -17,6 +16,7 @@ from tests.balancer.targets import nodes_up
 from tests.failures.commands import incus, on, trivet
 from tests.features.lab import IMAGES, ZONE, serving, serving_certificates, share_directories
 from tests.grow.server import LAB
+from tests.lookups import lookup
 from tests.templates.edge import until
 from trivet.containers.instances import enable_nested_lxcfs
 from trivet.containers.machine import install_packages
@@ -60,11 +60,9 @@ def issuer(address: str) -> str:
 
 def install_trivet(lab: LabState) -> None:
     """A lab's machines cannot reach PyPI, so the wheels come from this machine."""
-    server, wheels, pip = lab.nodes[0].name, lab.directory / "wheels", [sys.executable, "-m", "pip", "--quiet"]
-    subprocess.run([*pip, "wheel", "--no-deps", "--wheel-dir", wheels, collection_root()], check=True)
-    python = run("python3 --version").split()[1]
-    options = ["--only-binary=:all:", "--python-version", python, "--dest", wheels]
-    subprocess.run([*pip, "download", *options, *wheels.glob("trivet-*.whl")], check=True)
+    server, wheels = lab.nodes[0].name, lab.directory / "wheels"
+    wheels.mkdir()
+    lookup("wheelhouse").fetch_wheels(wheels, collection_root(), run("python3 --version").split()[1])
     incus("config", "set", server, "limits.cpu=2", "limits.memory=8GiB")
     enable_nested_lxcfs(server)
     share_directories(server, IMAGES, SEARCH_DIRECTORY, wheels)

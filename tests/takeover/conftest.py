@@ -6,7 +6,6 @@ from __future__ import annotations
 import os
 import shutil
 import subprocess
-import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -27,8 +26,9 @@ class Release:
     checkout: Path
 
     def trivet(self, *arguments: str) -> str:
-        command = [sys.executable, "-P", "-m", "trivet.cli.main", *arguments]
-        variables = os.environ | {"PYTHONPATH": str(self.checkout / "src")}
+        """Run the release with its own locked packages, which are for Debian's Python."""
+        command = [self.checkout / "bin/trivet", *arguments]
+        variables = os.environ | {"PATH": f"/usr/bin:{os.environ['PATH']}", "TRIVET_VENV": ""}
         result = subprocess.run(command, env=variables, input="", capture_output=True, text=True, timeout=1800)
         assert result.returncode == 0, result.stdout[-3000:] + result.stderr
         return result.stdout

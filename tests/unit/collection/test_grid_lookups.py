@@ -3,17 +3,14 @@
 
 from __future__ import annotations
 
-import importlib.util
+import zipfile
 from pathlib import Path
-from types import ModuleType
 
 import pytest
 from ansible.errors import AnsibleError
-from ansible.plugins.loader import init_plugin_loader
 
-from trivet.paths import collections_path
+from tests.lookups import lookup
 
-ROOT = Path(__file__).resolve().parents[3]
 LISTING = {
     "_meta": {
         "hostvars": {
@@ -41,15 +38,6 @@ LISTING = {
 }
 
 
-def lookup(name: str) -> ModuleType:
-    init_plugin_loader(collections_path().split(":"))
-    spec = importlib.util.spec_from_file_location(name, ROOT / f"plugins/lookup/{name}.py")
-    assert spec and spec.loader
-    module = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(module)
-    return module
-
-
 def test_inventory_has_the_nodes_and_the_grid_ssh_settings() -> None:
     inventory = lookup("grid_inventory").build_inventory(LISTING, ["trivet_secrets"], "/key", "/known")["all"]
     assert set(inventory["hosts"]) == {"n1", "w1"}
@@ -70,9 +58,56 @@ def test_unsafe_strings_are_escaped() -> None:
     assert node["plain"] == "text"
 
 
-def test_wheelhouse_rejects_a_python_older_than_the_controller() -> None:
-    with pytest.raises(AnsibleError, match=r"has Python 3\.10, which is older than the controller's"):
-        lookup("wheelhouse").LookupModule().run(["3.10"])
+PACKAGES = {
+    "trivet-1": ["engine", "Web.Server[fast]; extra == 'console'", "linter; extra == 'dev'"],
+    "engine-12": ["backport; python_version < '3.13'"],
+    "engine-15": ["successor; python_version >= '3.14'"],
+    "web_server-1": ["engine", "speedup; extra == 'fast'"],
+    **{f"{name}-1": [] for name in ("backport", "successor", "speedup", "linter")},
+}
+LOCK = """
+engine==12 ; python_full_version < '3.13'
+engine==15 ; python_full_version >= '3.13'
+web-server==1
+backport==1 ; python_full_version < '3.13'
+successor==1 ; python_full_version >= '3.14'
+speedup==1
+linter==1
+"""
+
+
+@pytest.fixture
+def wheels(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """Return a directory with a Trivet wheel. pip finds the other packages in a local index."""
+    for package, requirements in PACKAGES.items():
+        name, version = package.split("-")
+        (directory := tmp_path / ("wheels" if name == "trivet" else "index")).mkdir(exist_ok=True)
+        metadata = ["Metadata-Version: 2.1", f"Name: {name}", f"Version: {version}"]
+        metadata += [f"Requires-Dist: {requirement}" for requirement in requirements]
+        with zipfile.ZipFile(directory / f"{package}-py3-none-any.whl", "w") as wheel:
+            wheel.writestr(f"{package}.dist-info/METADATA", "\n".join(metadata))
+            wheel.writestr(f"{package}.dist-info/WHEEL", "Wheel-Version: 1.0\nTag: py3-none-any")
+    monkeypatch.setenv("PIP_NO_INDEX", "1")
+    monkeypatch.setenv("PIP_FIND_LINKS", str(tmp_path / "index"))
+    return tmp_path / "wheels"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("python", "specific"),
+    [("3.11", {"engine-12", "backport-1"}), ("3.13.5", {"engine-15"}), ("3.16", {"engine-15", "successor-1"})],
+)
+def test_wheelhouse_has_the_dependencies_of_the_target_python(wheels: Path, python: str, specific: set[str]) -> None:
+    (lock := wheels.with_name("lock")).write_text(LOCK)
+    lookup("wheelhouse").download_dependencies(wheels, lock, python)
+    downloaded = {path.name.removesuffix("-py3-none-any.whl") for path in wheels.iterdir()}
+    assert downloaded == {"trivet-1", "web_server-1", "speedup-1", *specific}
+
+
+def test_wheelhouse_reports_a_dependency_that_is_not_locked(wheels: Path) -> None:
+    (lock := wheels.with_name("lock")).write_text("engine==12")
+    with pytest.raises(AnsibleError, match=r"has no version of web-server for Python 3\.11"):
+        lookup("wheelhouse").download_dependencies(wheels, lock, "3.11")
 
 
 def test_wheelhouse_digest_depends_on_source_and_python(tmp_path: Path) -> None:

@@ -78,7 +78,7 @@ class Loader(Composer, CParser, BaseResolver):
     def resolve(self, kind: type[Node], value: Any, implicit: Any) -> str:
         return UNTAGGED
 
-    def compose_node(self, parent: Node | None, index: Any) -> Node | None:
+    def compose_node(self, parent: Node | None, index: Any) -> Node:
         if not self.check_event(MappingStartEvent, SequenceStartEvent):
             return super().compose_node(parent, index)
         if self._depth == MAX_DEPTH:
