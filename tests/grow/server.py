@@ -25,6 +25,11 @@ STEPS = [step for step in STEP_DESCRIPTIONS if step is not Step.CREATE]
 CHECKSUMS = "cd /srv/glusterfs/*/brick && find . -path '*/media/*' -type f -print0 | sort -z | xargs -0 sha256sum"
 
 
+def wait_for_first_changes(step: Step) -> None:
+    """Most steps have changed something after 4 s, but the last ones can end within 3 s."""
+    time.sleep(1 if step in (Step.TRAFFIC, Step.HEALTH) else 4)
+
+
 @dataclass(frozen=True)
 class Server:
     lab: LabState

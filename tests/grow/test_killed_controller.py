@@ -4,12 +4,11 @@
 from __future__ import annotations
 
 import subprocess
-import time
 
 import pytest
 
 from tests.failures.commands import Run, describe_failures, incus, on, trivet
-from tests.grow.server import STEPS, Server
+from tests.grow.server import STEPS, Server, wait_for_first_changes
 from tests.labs import wait_until_healthy
 from trivet.changes.grow.plan import Step
 from trivet.containers.power import power_off
@@ -52,8 +51,7 @@ def test_the_growth_is_finished_without_a_failed_request(server: Server) -> None
         run = Run(*server.grow)
         for step in STEPS:
             run.until("step begins", step=step)
-            # Most steps have changed something after 4 s, but the last ones can end sooner.
-            time.sleep(1 if step in (Step.TRAFFIC, Step.HEALTH) else 4)
+            wait_for_first_changes(step)
             kill(server, run)
             ended = [event["step"] for event in run.events if event["event"] == "step ends"]
             assert step not in ended, f"{step} ended before the kill"

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from tests.failures.commands import Run, on
-from tests.grow.server import STEPS, Server
+from tests.grow.server import STEPS, Server, wait_for_first_changes
 from tests.labs import wait_until_healthy
 from trivet.changes.grow.plan import Step
 from trivet.containers import instances
@@ -18,8 +18,6 @@ from trivet.node.specs.files import BRICK
 
 pytestmark = pytest.mark.piece(number=3)
 OFF_SECONDS = 20
-SHORT_STEPS = (Step.TRAFFIC, Step.HEALTH)
-"""These can end within 3 s."""
 FREEZE_BETWEEN_WEIGHT_CHANGES = """
 until mariadb --skip-ssl -Ne "SHOW STATUS LIKE 'wsrep_cluster_weight'" | grep -qw '[34]'; do sleep 0.02; done
 kill -STOP "$(systemctl show --value -p MainPID mariadb)"
@@ -45,7 +43,7 @@ def test_the_shop_serves_and_the_growth_is_finished(server: Server) -> None:
                 on(name, FREEZE_BETWEEN_WEIGHT_CHANGES)
             if step is Step.FILES:
                 on(name, FREEZE_DURING_ADD_BRICK)
-            time.sleep(1 if step in SHORT_STEPS else 4)
+            wait_for_first_changes(step)
             # The run stops after this step, even if the step succeeds. The next step gets its own power cut.
             run.process.terminate()
             ended = [event["step"] for event in run.events if event["event"] == "step ends"]

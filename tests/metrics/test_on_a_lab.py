@@ -16,7 +16,6 @@ import pytest
 from tests.failures.commands import Run, healthy, incus, on, trivet
 from tests.labs import converged
 from tests.metrics.traffic import (
-    ALERTS,
     WITH_ALERTS,
     alerts,
     clear_alerts,
@@ -32,9 +31,7 @@ from trivet.operations.metrics import query
 from trivet.operations.runs import runs
 
 LAB = "measured"
-WITH_LOCKED_ALERTS = WITH_ALERTS.replace("command: [", f"command: [flock, {ALERTS}, ")
-"""Several rules fire together here. Without a lock, their receivers can write two alerts to one line."""
-SETTINGS = f"""{WITH_LOCKED_ALERTS}php_fpm_max_children: 16
+SETTINGS = f"""{WITH_ALERTS}php_fpm_max_children: 16
 trivet_autoscale: {{max: 1, calm_seconds: 60}}
 """
 SIDE_BY_SIDE = """import http.client, statistics, sys, time, uuid

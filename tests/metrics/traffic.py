@@ -22,8 +22,9 @@ ALERTS = "/var/lib/trivet/alerts.jsonl"
 WITH_ALERTS = f"""\
 metrics_enabled: true
 agent_heal_look_seconds: 20
-agent_alert_receivers: [{{kind: command, command: [sh, -c, "(cat; echo) >>{ALERTS}"]}}]
+agent_alert_receivers: [{{kind: command, command: [flock, {ALERTS}, sh, -c, "(cat; echo) >>{ALERTS}"]}}]
 """
+"""Receivers run concurrently. Without the lock, they can write two alerts to one line."""
 PAGES = """
 function findOrders(): void
 {

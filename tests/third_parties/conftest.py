@@ -27,7 +27,7 @@ def settle(variables: dict[str, Any]) -> None:
     if written[-1:] == [variables]:
         return
     written.append(variables)
-    receivers = [{"kind": "command", "command": ["sh", "-c", f"(cat; echo) >>{ALERTS}"]}]
+    receivers = [{"kind": "command", "command": ["flock", ALERTS, "sh", "-c", f"(cat; echo) >>{ALERTS}"]}]
     path = labs_directory() / LAB / "inventory/group_vars/all/third-parties.yml"
     write_vault(path, {"agent_alert_receivers": receivers, **variables})
 
