@@ -49,6 +49,13 @@ def test_secrets_are_generated_once_and_encrypted(environment: Environment) -> N
     assert path.read_bytes() == first
 
 
+def test_error_for_a_wrong_password_has_no_python_warnings(environment: Environment, tmp_path: Path) -> None:
+    secrets.write_vault(path := tmp_path / "vault.yml", {})
+    (tmp_path / "password").write_text("another password\n")
+    with pytest.raises(InputError, match=r"/password: \[ERROR\]: Failed to"):
+        secrets.read_vault(path)
+
+
 @pytest.mark.usefixtures("plain_vault")
 def test_secrets_are_long_unique_and_valid_for_the_roles(environment: Environment) -> None:
     secrets.ensure_secrets(environment)

@@ -95,6 +95,8 @@ def ansible_environment() -> dict[str, str]:
         "ANSIBLE_VARS_ENABLED": ",".join((vars_plugins or "host_group_vars", *VARS_PLUGINS)),
         "ANSIBLE_RETRY_FILES_ENABLED": "False",
         "ANSIBLE_DEPRECATION_WARNINGS": "False",
+        # Warnings of Ansible's own libraries would become part of Trivet's error messages.
+        "PYTHONWARNINGS": os.environ.get("PYTHONWARNINGS", "ignore"),
         # Interpreter discovery would cache a versioned path, which a Debian upgrade removes.
         "ANSIBLE_PYTHON_INTERPRETER": _operator_setting(
             "ANSIBLE_PYTHON_INTERPRETER", configuration, "defaults", "interpreter_python"
