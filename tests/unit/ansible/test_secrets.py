@@ -52,7 +52,7 @@ def test_secrets_are_generated_once_and_encrypted(environment: Environment) -> N
 def test_error_for_a_wrong_password_has_no_python_warnings(environment: Environment, tmp_path: Path) -> None:
     secrets.write_vault(path := tmp_path / "vault.yml", {})
     (tmp_path / "password").write_text("another password\n")
-    with pytest.raises(InputError, match=r"/password: \[ERROR\]: Failed to"):
+    with pytest.raises(InputError, match=r"/password: \[ERROR\]: [^\[]*no vault secrets were found"):
         secrets.read_vault(path)
 
 

@@ -155,8 +155,9 @@ def _run_ansible_vault(action: str, path: Path, text: str = "") -> str:
         timeout=60,
     )
     if completed.returncode != 0:
-        stderr = " ".join(completed.stderr.split())[-300:]
+        # The paragraphs after the first repeat it.
+        reason = " ".join(completed.stderr.strip().partition("\n\n")[0].split())
         password_file = ansible_environment()["ANSIBLE_VAULT_PASSWORD_FILE"]
-        message = f"{path} cannot be opened with the vault password in {password_file}: {stderr}"
+        message = f"{path} cannot be opened with the vault password in {password_file}: {reason}"
         raise InputError(message) if action == "decrypt" else TrivetError(message)
     return completed.stdout
