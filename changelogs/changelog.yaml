@@ -230,6 +230,8 @@ releases:
       - '``trivet status`` reports a healthy environment from cached facts, with their
         age. Use ``--fresh`` to collect them again.'
       bugfixes:
+      - grid - with ansible-core 2.22, the inventory for the grid machine had ``$REDACTED$``
+        in place of any text that equals a vaulted value.
       - database - a connection that arrived during a switchover could revert the proxies to
         the old writer, and a persistent client of another node could then halt the rollout.
         Run ``trivet converge`` to update HAProxy's configuration.
@@ -389,6 +391,10 @@ releases:
         machines at Hetzner Cloud, and ``trivet destroy`` removes them. It is tested
         only against a fake of the API.
       minor_changes:
+      - Python 3.15 and Ansible 15 are supported. ``bin/`` prefers Python 3.15 if it
+        is installed. Debian's Python 3.11 remains supported.
+      - grid - a grid machine's Python may be older than the controller's. It always
+        gets the package versions in ``requirements.lock``.
       - Python API - ``Environment`` can deploy, back up, restore and sync. ``Lab``,
         ``Grid``, ``Branch``, ``LogReader`` and ``run_probe`` are new.
       - acme - ``acme_enabled`` orders and renews the shop's certificate, and ``grid_acme``
