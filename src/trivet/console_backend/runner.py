@@ -22,6 +22,7 @@ from dataclasses import asdict
 from pathlib import Path
 
 from trivet.model.roles import USER_VARIABLE, encode_user
+from trivet.node.common.memory_file import memory_file
 from trivet.push.activity import ACTIVITY_VARIABLE, DONE, FAILED, Record, save
 from trivet.text import read_lines
 
@@ -107,7 +108,7 @@ def main() -> None:
     # On SIGTERM the command stops at a safe point, so keep logging its output until it does.
     signal.signal(signal.SIGTERM, lambda number, frame: None)
     last: deque[str] = deque(maxlen=50)
-    with os.fdopen(os.memfd_create("input"), "w+b") as piped:
+    with memory_file() as piped:
         piped.write(job["piped"].encode())
         piped.seek(0)
         command = subprocess.Popen(job["words"], stdin=piped, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)

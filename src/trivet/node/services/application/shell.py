@@ -16,6 +16,7 @@ from typing import Any, NoReturn
 
 from trivet.node.common.arguments import Subparsers, add_command
 from trivet.node.common.errors import AgentError
+from trivet.node.common.memory_file import memory_file
 from trivet.node.services.application import hooks
 from trivet.node.services.application.instance import Instance, active_instance, platform_variable
 
@@ -101,16 +102,19 @@ def run_shell(args: argparse.Namespace, _config: Mapping[str, Any]) -> NoReturn:
 def run_database(args: argparse.Namespace, _config: Mapping[str, Any]) -> NoReturn:
     app = active_application(args.of)
     access = database_of(relationships(app), args.relationship)
-    options = os.memfd_create("client", 0)
-    os.write(options, client_options(access).encode())
-    os.fchmod(options, WORLD_READABLE)
+    options = memory_file()
+    options.write(client_options(access).encode())
+    os.fchmod(options.fileno(), WORLD_READABLE)
+    os.set_inheritable(options.fileno(), True)
     account = pwd.getpwnam(app.user)
     os.setgroups([])
     os.setgid(account.pw_gid)
     os.setuid(account.pw_uid)
     program, *rest = CLIENTS[args.client]
     schema = args.schema or str(access["path"])
-    exec_program([program, f"--defaults-file=/proc/self/fd/{options}", *rest, *args.words, schema, *args.table])
+    exec_program(
+        [program, f"--defaults-file=/proc/self/fd/{options.fileno()}", *rest, *args.words, schema, *args.table]
+    )
 
 
 def exec_program(argv: Sequence[str]) -> NoReturn:

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from trivet.node.common.errors import AgentError
+from trivet.node.common.memory_file import memory_file
 from trivet.node.common.sql import identifier
 from trivet.node.services.application import hooks, magento
 from trivet.node.services.application.instance import Instance
@@ -50,7 +51,7 @@ class Database:
         return self._run(["mariadb-dump", *base_options, *options, "--", self.name, *tables], "")
 
     def _run(self, command: list[str], stdin: str) -> str:
-        with os.fdopen(os.memfd_create("client"), "wb", buffering=0) as options:
+        with memory_file() as options:
             options.write(self.options.encode())
             os.fchmod(options.fileno(), WORLD_READABLE)
             defaults_option = f"--defaults-file=/proc/self/fd/{options.fileno()}"

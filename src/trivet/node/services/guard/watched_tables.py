@@ -12,6 +12,7 @@ from collections.abc import Iterator
 
 from trivet.node.common.atomic import PRIVATE
 from trivet.node.common.errors import AgentError
+from trivet.node.common.memory_file import memory_file
 from trivet.node.health.external import describe_exit
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.shell import client_options, relationships
@@ -135,7 +136,7 @@ def is_indexer_trigger(body: str) -> bool:
 
 def _rows(database: Database, statements: str) -> Iterator[list[str]]:
     """Stream the rows, so that only one is in memory."""
-    with os.fdopen(os.memfd_create("client"), "wb", buffering=0) as options, tempfile.TemporaryFile() as source:
+    with memory_file() as options, tempfile.TemporaryFile() as source:
         options.write(database.options.encode())
         # The client ignores an option file that everybody can write.
         os.fchmod(options.fileno(), PRIVATE)
