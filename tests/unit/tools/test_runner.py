@@ -131,10 +131,10 @@ def test_next_selects_a_piece_that_ends_before_the_deadline(repository, seconds_
 @pytest.mark.parametrize(
     ("quick_seconds", "parallel_seconds", "expected"),
     [
-        (600, 1000, ["default", "branch", "cluster", "a/1"]),
-        (1077, 1813, ["default", "branch", "resize"]),
-        (1077, 2500, ["default", "resize"]),
-        (1537, 0, ["branch", "resize"]),
+        (600, 1000, ["default", "branch", "cluster", "unit-debian", "a/1"]),
+        (1077, 1813, ["default", "branch", "resize", "unit-debian"]),
+        (1077, 2500, ["default", "resize", "unit-debian"]),
+        (1537, 0, ["branch", "resize", "unit-debian"]),
         (6000, 0, ["resize"]),
     ],
 )
@@ -149,10 +149,10 @@ need() {{ SECONDS=$((SECONDS + {parallel_seconds})); }}
     repository.write(schedule, (repository.root / schedule).read_text() + clock)
     repository.commit()
     assert repository.test("all", "next", TRIVET_TEST_DEADLINE=str(int(time.time()) + 87 * 60)) == 0
-    optional = {"default": "default", "branch": "branch", "cluster": "cluster", "a/1": "next"}
+    optional = {name: name for name in ("default", "branch", "cluster", "unit-debian")} | {"a/1": "next"}
     assert "templates" in repository.pieces
     assert [piece for piece in repository.pieces if piece in (*optional, "resize")] == expected
-    reported = set(re.findall(r"=== not run, because of TRIVET_TEST_DEADLINE: (\w+)", repository.output))
+    reported = set(re.findall(r"=== not run, because of TRIVET_TEST_DEADLINE: ([\w-]+)", repository.output))
     assert reported == {name for piece, name in optional.items() if piece not in expected}
 
 
