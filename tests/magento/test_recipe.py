@@ -155,6 +155,8 @@ def test_a_redeploy_runs_no_upgrade_and_keeps_key_and_installation_date(lab: Sho
 def test_the_used_classes_are_preloaded_also_after_a_boot(lab: ShopLab) -> None:
     assert page(lab)["preloaded"]
     on(lab.state.nodes[0].name, "trivet-agent release stop && trivet-agent release sync")
+    # If a health check failed in between, HAProxy rejects requests until two checks have passed.
+    wait_for(lambda: lab.request("/", headers={"Host": DOMAIN}).status != 503, 10, "HAProxy to use the server again")
     assert page(lab)["preloaded"]
 
 
