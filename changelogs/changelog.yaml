@@ -265,6 +265,8 @@ releases:
         node without cgroup CPU shares, it got almost no CPU.
       - rollouts - one slow write to the shared volume no longer refuses or halts a
         rollout. The health check is repeated for up to 90 s.
+      - agent - commands that time out no longer remain as zombie processes, which
+        counted against the task limit of the healer.
       - agent - no longer restarts a shared mount that is only slow, which stopped the
         application and Solr on a busy node.
       - gateway - keepalived's VRRP process runs at niceness -20, so that other work

@@ -21,6 +21,9 @@ CALL_SECONDS = 3.0
 EXTENDED_SECONDS = 15.0
 """The deadline of a health check that an overloaded node must be able to pass."""
 
+_killed: set[subprocess.Popen[str]] = set()
+"""Commands that were killed after a timeout. Each counts against the unit's ``TasksMax`` until it is reaped."""
+
 
 class NoAnswer(RuntimeError):
     """A query failed or timed out, so the service's state is unknown."""
@@ -103,6 +106,7 @@ def run(arguments: Sequence[str], deadline: Deadline) -> Output:
     Raises:
         NoAnswer: The command could not be started, or timed out.
     """
+    _reap_killed()
     seconds = deadline.call()
     environment = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C"}
     try:
@@ -121,11 +125,25 @@ def run(arguments: Sequence[str], deadline: Deadline) -> Output:
     try:
         stdout, stderr = process.communicate(timeout=seconds)
     except subprocess.TimeoutExpired as error:
-        # Do not wait for it: a process that is stuck in the kernel would block the collection.
-        with contextlib.suppress(ProcessLookupError):
-            os.killpg(process.pid, signal.SIGKILL)
+        _kill(process)
         raise NoAnswer(f"{arguments[0]} did not end in {seconds:.1f} s") from error
     return Output(process.returncode, stdout, stderr)
+
+
+def _kill(process: subprocess.Popen[str]) -> None:
+    """Kill a command without waiting for it: a process that is stuck in the kernel would block the collection."""
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(process.pid, signal.SIGKILL)
+    for pipe in filter(None, (process.stdout, process.stderr)):
+        pipe.close()
+    _killed.add(process)
+
+
+def _reap_killed() -> None:
+    # Iterate over a copy, because other threads change the set.
+    for process in _killed.copy():
+        if process.poll() is not None:
+            _killed.discard(process)
 
 
 def _loaded_units(deadline: Deadline) -> dict[str, str]:
