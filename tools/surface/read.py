@@ -212,7 +212,8 @@ def _parser(parser: argparse.ArgumentParser, name: str) -> Iterator[Item]:
             continue
         choices = action.choices and "one of " + " ".join(map(str, action.choices))
         properties = {
-            "required": bool(action.required),
+            # Python 3.11 marks these as required, although it accepts them without a value.
+            "required": bool(action.required) and action.nargs not in (argparse.ZERO_OR_MORE, argparse.REMAINDER),
             "type": choices or getattr(action.type, "__name__", "text"),
             "default": None if action.default == argparse.SUPPRESS else _default(action.default),
             "values": 1 if action.nargs is None else action.nargs,
@@ -327,10 +328,14 @@ def _members(kind: type, made: bool) -> Iterator[tuple[Item, list[tuple[type, bo
 
 
 def _signature(value: Callable[..., Any]) -> Item:
+    unknown = {"parameters": [], "returns": ""}
+    # Whether a type alias has a signature depends on the Python version.
+    if typing.get_origin(value):
+        return unknown
     try:
         signature = inspect.signature(value)
     except (TypeError, ValueError):
-        return {"parameters": [], "returns": ""}
+        return unknown
     hints = _hints(value.__init__ if inspect.isclass(value) else value)
     parameters = []
     for parameter in signature.parameters.values():

@@ -107,6 +107,17 @@ def test_output_is_compatible_with_earlier_releases():
     assert [f"{path.stem}: {line}" for path in BASELINES for line in losses(parse(path.read_text()), now)] == []
 
 
+def test_interfaces_read_the_same_with_every_python():
+    """`unit-debian` repeats this with Debian's Python, which `bin/test lint` uses on a fresh Debian."""
+    released, now = parse(RELEASED.read_text()), read(ROOT)
+    version_dependent = [
+        ("argument", "trivet-agent drift forget 1"),
+        ("argument", "trivet-agent application shell 1"),
+        ("function", "trivet.api.types.Listener"),
+    ]
+    assert [now[key] for key in version_dependent] == [released[key] for key in version_dependent]
+
+
 @pytest.mark.slow
 def test_detects_eleven_breaking_edits(tmp_path):
     copy = edited_copy(tmp_path / "copy", EDITS)
