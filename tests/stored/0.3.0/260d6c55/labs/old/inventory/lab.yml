@@ -1,0 +1,3 @@
+---
+plugin: trivet.commerce.lab
+lab: old

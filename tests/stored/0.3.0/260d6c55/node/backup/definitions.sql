@@ -1,0 +1,2 @@
+-- has: ["procedure\ttidy"]
+CREATE PROCEDURE tidy() DO 1;

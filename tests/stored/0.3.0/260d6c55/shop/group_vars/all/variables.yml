@@ -1,0 +1,4 @@
+# Application variables, managed by `trivet variable`. You can also edit this file by hand.
+---
+trivet_variables:
+  env:PHONE: '0612345670'

@@ -1,0 +1,3 @@
+---
+# Loads the collection's shared variables. Every other file here overrides them.
+plugin: trivet.commerce.shared
