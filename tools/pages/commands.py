@@ -21,12 +21,15 @@ HEAD = """<!-- Written by bin/docs from the help in src/trivet/cli. Do not edit.
 `./inventories/`, in `/etc/trivet/inventories/`, and among Trivet's examples. Where `ENV` is the only argument, it
 defaults to `$TRIVET_ENV`.
 """
+TRIVIAL_ARGUMENTS = ("", " production", " production --plan", " feature/checkout")
 
 
 def pages() -> dict[str, str]:
-    """Return the page by its path."""
-    sections = [_section(path, command) for path, command in _visible_commands("trivet", typer.main.get_command(app))]
-    return {PATH: "\n".join([HEAD, *sections])}
+    """Return the page by its path. It has a section for each top-level command."""
+    sections: dict[str, list[str]] = {}
+    for path, command in _visible_commands("trivet", typer.main.get_command(app)):
+        sections.setdefault(path.split()[1], []).append(_entry(path, command))
+    return {PATH: "\n".join([HEAD, *(f"## {name}\n\n{''.join(entries)}" for name, entries in sections.items())])}
 
 
 def _visible_commands(path: str, command: Any) -> Iterator[tuple[str, Any]]:
@@ -38,13 +41,16 @@ def _visible_commands(path: str, command: Any) -> Iterator[tuple[str, Any]]:
             yield from _visible_commands(f"{path} {name}", child)
 
 
-def _section(path: str, command: Any) -> str:
+def _entry(path: str, command: Any) -> str:
+    """Return a list item. Omit an example that shows no more than the synopsis."""
     parameters = [_synopsis(parameter) for parameter in command.params if not getattr(parameter, "hidden", False)]
     summary, *details = (command.help or "").split("\n\n")
-    examples = [text.partition(":")[2].strip() for text in details if text.startswith("Example")]
-    blocks = [f"## {path}", " ".join(summary.split()), f"`{' '.join([path, *parameters])}`"]
-    blocks += [f"Example: `{example.splitlines()[0]}`" for example in examples[:1] if example]
-    return "\n\n".join(blocks) + "\n"
+    examples = [text.partition(":")[2].strip().partition("\n")[0] for text in details if text.startswith("Example")]
+    lines = [f"- `{' '.join([path, *parameters])}`", " ".join(summary.split())]
+    lines += [
+        f"Example: `{example}`" for example in examples[:1] if example.removeprefix(path) not in TRIVIAL_ARGUMENTS
+    ]
+    return "\\\n  ".join(lines) + "\n"
 
 
 def _synopsis(parameter: Any) -> str:

@@ -9,7 +9,6 @@ from typing import Any
 import yaml
 
 from pages.paths import ROOT
-from pages.specs import table
 
 TASK_FILES = (
     *("main", "validate", "install", "configure", "start", "stop"),
@@ -19,6 +18,7 @@ HOSTS = {"edge": "trivet_edge", "grid": "trivet_grid"}
 """The roles that do not run on ``trivet_nodes``."""
 LONGEST_DEFAULT = 40
 GENERATED = "<!-- Written by bin/docs from roles/{role}/. Do not edit. -->"
+INTRODUCTION = "Each page has a role's variables, with their default in parentheses unless it is long or computed."
 
 
 def pages() -> dict[str, str]:
@@ -49,7 +49,7 @@ def _argument_spec(role: str) -> dict[str, Any]:
 
 def _index(specs: dict[str, dict[str, Any]]) -> str:
     items = [f"- [{role}]({role}.md): {_markdown(spec['short_description'])}" for role, spec in specs.items()]
-    return "\n".join([GENERATED.format(role="*"), "", "# Roles", "", *items, ""])
+    return "\n".join([GENERATED.format(role="*"), "", "# Roles", "", INTRODUCTION, "", *items, ""])
 
 
 def _page(role: str, spec: dict[str, Any]) -> str:
@@ -62,22 +62,22 @@ def _page(role: str, spec: dict[str, Any]) -> str:
         f"Task files (`tasks_from`): {', '.join(task_files)}.",
     ]
     if options := spec.get("options"):
-        rows = [(f"`{name}`", _default(role, option), _description(option)) for name, option in options.items()]
-        blocks.append(table(("variable", "default", "description"), rows))
+        blocks.append(f"Variables ([all defaults](../../roles/{role}/defaults/main.yml)):")
+        blocks.append("\n".join(f"- `{name}`{_default(item)}: {_description(item)}" for name, item in options.items()))
     return "\n\n".join(blocks).rstrip("\n") + "\n"
 
 
-def _default(role: str, option: dict[str, Any]) -> str:
-    """Return the default, or a link to it if it is long or a template."""
+def _default(option: dict[str, Any]) -> str:
+    """Return the default in parentheses, or an empty string if it is long or a template."""
     if "default" not in option:
-        return "required" if option.get("required") else ""
+        return " (required)" if option.get("required") else ""
     value = option["default"]
     if not isinstance(value, str):
         value = yaml.safe_dump(value, default_flow_style=True, width=10**6, sort_keys=False)
         value = value.strip().removesuffix("...").strip()
-    if len(value) > LONGEST_DEFAULT or re.search(r"[|`\n]|\{\{", value):
-        return f"[defaults](../../roles/{role}/defaults/main.yml)"
-    return f"`{value}`" if value else '`""`'
+    if len(value) > LONGEST_DEFAULT or re.search(r"[`\n]|\{\{", value):
+        return ""
+    return f" (`{value}`)" if value else ' (`""`)'
 
 
 def _description(option: dict[str, Any]) -> str:
@@ -86,7 +86,7 @@ def _description(option: dict[str, Any]) -> str:
         quoted = ['`""`' if choice == "" else f"`{choice}`" for choice in choices]
         sentences.append(f"One of {', '.join(quoted)}.")
     sentences += [f"`{key}`: {_description(inner)}" for key, inner in (option.get("options") or {}).items()]
-    return re.sub(r"(?<!\\)\|", r"\\|", " ".join(sentences))
+    return " ".join(sentences)
 
 
 def _paragraphs(spec: dict[str, Any]) -> list[str]:

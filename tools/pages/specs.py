@@ -4,10 +4,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from functools import partial
 from typing import Any
 
 from trivet.node.specs.registry import BACKENDS, SERVICES, SETTINGS, SPECS
-from trivet.node.specs.service_spec import Days, Limit, Listen, Name, NameBy, Peer, Place, Port, SpecValue
+from trivet.node.specs.service_spec import Listen, Peer, Port, SpecValue
 
 WHO = {
     Peer.PUBLIC: "anyone",
@@ -17,6 +18,7 @@ WHO = {
     Peer.MONITOR: "`base_firewall_monitor_networks`",
     Peer.BALANCER: "`trivet_balancer_networks`",
 }
+WEB_MARK = "†"
 
 
 def services() -> str:
@@ -26,13 +28,12 @@ def services() -> str:
 
 def ports() -> str:
     """Return a table of all ports, sorted by number."""
-    service_ports = [(port, spec.service) for spec in SPECS for port in spec.all_ports]
+    every_port = sorted((port for spec in SPECS for port in spec.all_ports), key=lambda port: port.default)
     rows = [
-        (number(port), setting(port), service, what(port), listens(port), opened(port), "yes" if web(port) else "")
-        for port, service in sorted(service_ports, key=lambda item: item[0].default)
+        (f"{number(port)}{WEB_MARK * web(port)}{setting(port)}", what(port), listens(port), opened(port))
+        for port in every_port
     ]
-    header = ("port", "setting", "service", "purpose", "listens on", "open to", "also on web nodes")
-    return table(header, rows)
+    return table(("port", "purpose", "listens on", "open to"), rows)
 
 
 def number(port: Port) -> str:
@@ -41,9 +42,9 @@ def number(port: Port) -> str:
     return text if port.protocols == ("tcp",) else f"{text} ({', '.join(each.upper() for each in port.protocols)})"
 
 
-def setting(term: SpecValue[int]) -> str:
-    """Return the variable that overrides a value, or an empty string if the value is fixed."""
-    return f"`{term.name}`" if term.setting else ""
+def setting(term: SpecValue[Any]) -> str:
+    """Return a suffix with the variable that overrides a value, or an empty string if the value is fixed."""
+    return f" (`{term.name}`)" if term.setting else ""
 
 
 def what(port: Port) -> str:
@@ -68,56 +69,25 @@ def web(port: Port) -> bool:
 
 
 def places() -> str:
-    """Return a table of the paths in the service specs."""
-    paths = [path for spec in SPECS for path in spec.places]
-    rows = [(f"`{path.default}`", path.what, f"`{path.name}`" if path.setting else "") for path in paths]
-    return table(("path", "purpose", "setting"), rows)
+    """List the paths in the service specs, except the temporary ones that are not sockets."""
+    paths = [
+        path
+        for spec in SPECS
+        for path in spec.places
+        if not path.default.is_relative_to("/run") or path.default.suffix == ".sock"
+    ]
+    return "".join(f"- `{path.default}`{setting(path)}: {path.what}\n" for path in paths)
 
 
 def backends() -> str:
     """Return a table of the HAProxy backends."""
-    rows = [
-        (
-            f"`{backend.name}`",
-            f"{backend.servers.default}",
-            f"127.0.0.1:{backend.local.default}" if backend.local else "the public frontend",
-            f"{backend.hold.default}" if backend.hold else "",
-            f"`{backend.asks}`",
-            backend.chooses,
-        )
-        for backend in BACKENDS.values()
-    ]
-    header = ("backend", "servers' port", "reached at", "hold port", "agent check", "server selection")
-    return table(header, rows)
+    rows = [(f"`{backend.name}`", f"`{backend.asks}`", backend.chooses) for backend in BACKENDS.values()]
+    return table(("backend", "agent check", "server selection"), rows)
 
 
-def settings() -> str:
-    """Return a table of the settings in the service specs."""
-    rows = [
-        (f"`{name}`", default(value), kind(value), value.what, "yes" if value.changeable else "no")
-        for name, value in SETTINGS.items()
-    ]
-    return table(("variable", "default", "type", "description", "can change later"), rows)
-
-
-def default(term: SpecValue[Any]) -> str:
-    """Format a setting's default. If it depends on another setting, list each case."""
-    if isinstance(term, NameBy):
-        return ", ".join(_value(value, other) for other, value in term.defaults.items())
-    return f"`{term.default}`"
-
-
-def _value(value: str | Name, other: str) -> str:
-    return default(value) if isinstance(value, Name) else f"`{value}` ({other})"
-
-
-def kind(term: object) -> str:
-    """Describe the values that a setting accepts."""
-    if isinstance(term, Name):
-        return term.takes
-    return {Port: "a port", Place: "an absolute path", Days: "days", Limit: "a positive integer"}.get(
-        type(term), "true or false"
-    )
+def settings(*, changeable: bool) -> str:
+    """List the settings that can change after the first converge, or those that cannot."""
+    return ", ".join(f"`{name}`" for name, value in SETTINGS.items() if value.changeable == changeable)
 
 
 def table(head: Iterable[str], rows: Iterable[Iterable[str]]) -> str:
@@ -132,5 +102,6 @@ BLOCKS: dict[str, Callable[[], str]] = {
     "ports": ports,
     "paths": places,
     "backends": backends,
-    "settings": settings,
+    "fixed-settings": partial(settings, changeable=False),
+    "changeable-settings": partial(settings, changeable=True),
 }

@@ -106,6 +106,7 @@ def test_every_variable_of_an_environment_is_known() -> None:
     ]
     pages = [path.read_text(encoding="utf-8") for path in (root / "docs").rglob("*.md")]
     set_there = {name for text in texts for name in re.findall(r"(?m)^ *([a-z]+_\w+): ", text)}
-    documented = {name for page in pages for name in re.findall(r"(?m)^\| `(trivet_\w+)`", page)}
+    documented = {name for page in pages for name in re.findall(r"(?m)^[|-] `(trivet_\w+)`", page)}
     groups = {f"trivet_web_{progress}" for progress in Progress}
+    groups |= {"trivet_nodes", "trivet_web", "trivet_grid", "trivet_backup", "trivet_edge"}
     assert names.find_unused_variables((documented | set_there) - groups) == {}

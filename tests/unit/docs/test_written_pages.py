@@ -28,9 +28,9 @@ def test_every_role_has_a_page() -> None:
 def test_command_reference_lists_every_command() -> None:
     text = commands.pages()[commands.PATH]
     for command in ("trivet converge", "trivet lab up", "trivet rollout resume", "trivet test chaos"):
-        assert f"\n## {command}\n" in text
+        assert f"\n- `{command} " in text
     assert "`trivet upscale ENV --size=SIZE [--plan]" in text
-    assert "## trivet rotation" not in text and "--contract" not in text
+    assert "trivet rotation" not in text and "--contract" not in text
 
 
 def test_every_role_readme_has_an_example_play() -> None:
