@@ -22,7 +22,9 @@ sys.path.insert(0, {str(ROOT / "src")!r})
 from trivet.machines.scratch import scratch_database
 with scratch_database(print, label={LABEL!r}) as server:
     print("ready", flush=True)
-    time.sleep(1000)
+    # Python 3.15 handles a signal that arrives during print() only after the next sleep, so each one is short.
+    for _ in range(600):
+        time.sleep(0.1)
 """
 
 
