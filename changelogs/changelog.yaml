@@ -235,6 +235,8 @@ releases:
       - database - a connection that arrived during a switchover could revert the proxies to
         the old writer, and a persistent client of another node could then halt the rollout.
         Run ``trivet converge`` to update HAProxy's configuration.
+      - converge and grow - an interrupted run no longer loses a systemd reload, or leaves
+        Debian's Sentinel on the port.
       - lab - a node is no longer reported as missing while it stops.
       - branches - a push that built several container templates could fail with "container
         is not running", because it mistook a template that was stopping for an expired one.

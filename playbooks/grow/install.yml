@@ -90,7 +90,8 @@
     - name: Disable the services at boot
       trivet.commerce.command:
         script: |
-          for unit in glusterd haproxy mariadb nginx php{{ php_fpm_version }}-fpm rabbitmq-server varnish varnishncsa; do
+          for unit in glusterd haproxy mariadb nginx php{{ php_fpm_version }}-fpm rabbitmq-server varnish varnishncsa \
+            {{ redis_engine }}-server {{ redis_engine }}-sentinel; do
             test "$(systemctl is-enabled $unit.service 2>/dev/null)" != enabled || systemctl disable --now $unit.service || exit
           done
       changed_when: true

@@ -13,10 +13,10 @@
       # HAProxy logs each request already.
       - {path: /etc/systemd/system/varnishncsa.service, target: /dev/null}
     pending:
+      - {reload: systemd, path: ^/etc/systemd/}
       - {reload: varnish, path: "[.]vcl$"}
       - {restart: cache, path: /varnish.service.d/}
       - {reload: trivet-purge, path: /trivet-purge.service$}
-  register: __cache_files
 
 - name: Write the purge relay settings
   trivet.commerce.files:
@@ -27,13 +27,9 @@
     pending: [{reload: trivet-purge}]
   no_log: true
 
-- name: Reload systemd for the page cache units # noqa: no-handler
-  trivet.commerce.unit:
-    daemon_reload: true
-  when: __cache_files is changed
-
 - name: Apply pending changes to the page cache
   trivet.commerce.reload:
     services:
+      - {name: systemd, script: systemctl daemon-reload}
       - {name: varnish, timeout_seconds: 90}
       - {name: trivet-purge, verb: restart, files: "{{ query('trivet.commerce.contract', 'agent_archive', 'node_file') }}"}

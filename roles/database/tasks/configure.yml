@@ -14,16 +14,13 @@
         validate: mariadbd --defaults-file=%s --user=mysql --verbose --help
       - {src: trivet.conf.j2, dest: /etc/systemd/system/mariadb.service.d/trivet.conf}
     pending:
+      - {reload: systemd, path: ^/etc/systemd/}
       - {restart: database, path: /90-trivet.cnf$}
       - {reload: database, path: /91-trivet-live.cnf$}
   register: __database_files
 
-- name: Reload systemd for the MariaDB unit # noqa: no-handler
-  trivet.commerce.unit:
-    daemon_reload: true
-  when: "'/etc/systemd/system/mariadb.service.d/trivet.conf' in __database_files.changed_files"
-
-- name: Apply pending live settings to MariaDB
+- name: Apply pending changes to MariaDB
   trivet.commerce.reload:
     services:
+      - {name: systemd, script: systemctl daemon-reload}
       - {name: database, script: "{{ __database_live_script }}"}

@@ -8,7 +8,7 @@
     pending: "{{ __files_pending }}"
   register: __files_written
 
-- name: Reload systemd for the GlusterFS units # noqa: no-handler
-  trivet.commerce.unit:
-    daemon_reload: true
-  when: __files_written.changed_files | select('match', '/etc/systemd/system/') | length > 0
+- name: Reload systemd for the GlusterFS units
+  trivet.commerce.reload:
+    services:
+      - {name: systemd, script: systemctl daemon-reload}

@@ -81,6 +81,7 @@ __files_options: >-
 
 # The next rollout restarts glusterd and the mount. Starting glusterd clears the marker.
 __files_pending:
+  - {reload: systemd, path: ^/etc/systemd/}
   - {restart: files, path: ^/etc/glusterfs/glusterd.vol$}
   - {restart: files, path: ^/etc/systemd/system/trivet-shared.service$}
 __files_client_links:

@@ -46,11 +46,13 @@
              else 'haproxy -c -f %s' }}
       - {src: haproxy-wait-idle.j2, dest: "{{ __haproxy_wait_idle }}", mode: "0755", validate: sh -n %s}
       - {src: haproxy-override.conf.j2, dest: /etc/systemd/system/haproxy.service.d/trivet.conf}
-    pending: [{reload: haproxy}]
+    pending:
+      - {reload: systemd, path: ^/etc/systemd/}
+      - {reload: haproxy}
   no_log: true
-  register: __haproxy_files
 
 - name: Apply pending changes to HAProxy
   trivet.commerce.reload:
     services:
+      - {name: systemd, script: systemctl daemon-reload}
       - {name: haproxy, new_process: true, files: [/etc/haproxy/haproxy.cfg, "{{ __haproxy_certificate_file }}"]}

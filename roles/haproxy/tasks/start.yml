@@ -5,8 +5,6 @@
     name: haproxy.service
     state: started
     enabled: true
-    # systemd 252 does not detect a new drop-in directory.
-    daemon_reload: "{{ __haproxy_files.changed_files | default([]) | select('match', '/etc/systemd/') | length > 0 }}"
 
 - name: Start the guard
   ansible.builtin.import_tasks: start_guard.yml

@@ -14,11 +14,12 @@
       - {content: "[{{ rabbitmq_plugins | sort | join(',') }}].\n", dest: /etc/rabbitmq/enabled_plugins}
       - {src: epmd.socket.conf.j2, dest: "{{ __rabbitmq_epmd }}"}
       - {src: rabbitmq-server.conf.j2, dest: "{{ __rabbitmq_drop_in }}"}
-    # Starting the broker clears the marker.
     pending:
+      - {reload: systemd, path: ^/etc/systemd/}
+      - {reload: epmd, path: /epmd.socket.d/}
+      # Starting the broker clears these markers.
       - {restart: rabbitmq, path: "^/etc/rabbitmq/(?!conf[.]d)"}
       - {reload: rabbitmq, path: /90-trivet-live.conf$}
-  register: __rabbitmq_files
 
 - name: Write the Erlang cookie
   trivet.commerce.files:
@@ -32,19 +33,10 @@
       - {restart: rabbitmq}
   no_log: true
 
-- name: Reload systemd for the RabbitMQ units # noqa: no-handler
-  trivet.commerce.unit:
-    daemon_reload: true
-  when: __rabbitmq_files.changed_files | intersect([__rabbitmq_epmd, __rabbitmq_drop_in]) | length > 0
-
-# Only while the broker is stopped: restarting epmd would drop a running broker's name for a minute.
-- name: Restart epmd with its new listen addresses # noqa: no-handler
-  trivet.commerce.command:
-    script: systemctl is-active --quiet {{ __rabbitmq_unit }} || systemctl restart epmd.socket
-  changed_when: true
-  when: __rabbitmq_epmd in __rabbitmq_files.changed_files
-
-- name: Apply pending limits to RabbitMQ
+- name: Apply pending changes to RabbitMQ
   trivet.commerce.reload:
     services:
+      - {name: systemd, script: systemctl daemon-reload}
+      # Only while the broker is stopped: restarting epmd would drop a running broker's name for a minute.
+      - {name: epmd, script: "systemctl is-active --quiet {{ __rabbitmq_unit }} || systemctl restart epmd.socket"}
       - {name: rabbitmq, script: "{{ __rabbitmq_limits_script }}"}

@@ -34,9 +34,9 @@
     links: "{{ __redis_masks }}"
     absent: "{{ __redis_left_by_packages }}"
     pending:
+      - {reload: systemd, path: ^/etc/systemd/}
       - {reload: redis, path: ^/etc/redis/trivet/}
       - {reload: redis, path: "^{{ __redis_helper }}$"}
-  register: __redis_files
 
 - name: Write the Redis settings that contain the password
   trivet.commerce.files:
@@ -49,22 +49,17 @@
         group: "{{ redis_engine }}"
         mode: "0600"
         force: false
-    # Starting the instance clears the marker.
     pending:
+      - {reload: redis-packaged-units, path: /sentinel/sentinel.conf$}
+      # Starting the instance clears the marker.
       - {restart: redis-cache, path: /trivet/cache.conf$}
       - {restart: redis-session, path: /trivet/session.conf$}
-  register: __redis_secret_files
   no_log: true
 
-- name: Handle the changed Redis configuration
-  ansible.builtin.include_tasks: changed.yml
-  vars:
-    __redis_rewritten: "{{ __redis_files.changed_files + __redis_secret_files.changed_files }}"
-  when:
-    - __redis_rewritten | length > 0
-    - not ansible_check_mode
-
-- name: Apply pending live settings to Redis
+- name: Apply pending changes to Redis
   trivet.commerce.reload:
     services:
+      - {name: systemd, script: systemctl daemon-reload}
+      # Before the first start. They are running if the node rebooted after the installation.
+      - {name: redis-packaged-units, script: "systemctl stop {{ __redis_foreign_units | union(['redis-sentinel']) | join(' ') }}"}
       - {name: redis, script: "{{ __redis_helper }} apply"}

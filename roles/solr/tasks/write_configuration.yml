@@ -8,10 +8,10 @@
       - {src: trivet-solr.service.j2, dest: "{{ __solr_unit }}"}
       - {src: sysusers.conf.j2, dest: /etc/sysusers.d/trivet-solr.conf}
     pending:
+      - {reload: systemd, path: ^/etc/systemd/}
       - {restart: solr, path: /trivet-solr.service$}
-  register: __solr_files
 
-- name: Reload systemd for the Solr unit # noqa: no-handler
-  trivet.commerce.unit:
-    daemon_reload: true
-  when: __solr_files is changed
+- name: Reload systemd for the Solr unit
+  trivet.commerce.reload:
+    services:
+      - {name: systemd, script: systemctl daemon-reload}

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import yaml
 
+from tests.unit.collection.tasks import flatten
 from trivet.operations.drift import UNCHECKED_TAGS
 from trivet.paths import collection_root
 
@@ -22,11 +23,6 @@ GUARDED = {
     ("solr", "Download the Solr archive"),
 }
 """Tasks that run only in a rollout, or after a checked task has found a difference."""
-
-
-def flatten(tasks):
-    for task in tasks or ():
-        yield from flatten([*task["block"], *task.get("rescue", ())]) if "block" in task else [task]
 
 
 def test_modules_of_other_collections_are_used_only_behind_a_check():
