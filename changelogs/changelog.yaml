@@ -333,6 +333,8 @@ releases:
         each letter. ``{all}`` in a redirect's target is replaced.
       - rabbitmq - a starting broker retries its connections to the other members,
         and a new one no longer crashes when it joins on a busy machine.
+      - rabbitmq - the healer restarts a broker or queue replica that a full disk has
+        left unusable.
       - redis - the session instance starts after a power failure. On a single node,
         the healer copies a corrupt log and truncates it.
       - restore - a second restore of a backup no longer removes the data that the

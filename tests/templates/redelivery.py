@@ -88,13 +88,17 @@ def counted(seconds: float, count: int) -> int:
     return reported
 
 
-def main() -> None:
+def wait_for_broker() -> None:
     end = time.monotonic() + START_SECONDS
     while time.monotonic() < end:
         with contextlib.suppress(NoAnswer, BrokerError):
             if BROKER.evaluate("rabbit:is_running()", 5.0):
                 break
         time.sleep(0.5)
+
+
+def main() -> None:
+    wait_for_broker()
     results: dict[str, Any] = {"changed": DEFINITIONS.apply(BROKER), "changed_again": DEFINITIONS.apply(BROKER)}
     publish("large", 1, b"x" * LARGE_BYTES)
     results["large"] = len(left("large"))

@@ -12,7 +12,7 @@ from trivet.node.health.config import Member as NodeMember
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.facts import HostFacts, NodeFacts, by_name
 from trivet.node.services.rabbitmq.facts import Queues, RabbitmqFacts
-from trivet.node.services.rabbitmq.repair import GROW, JOIN, LEAVE_MAINTENANCE, REPAIR
+from trivet.node.services.rabbitmq.repair import GROW, JOIN, LEAVE_MAINTENANCE, REPAIR, RESTART_REPLICAS
 
 NODES = ("node-1", "node-2", "node-3")
 BROKERS = tuple(f"rabbit@{name}" for name in NODES)
@@ -76,3 +76,13 @@ def test_ends_a_leftover_maintenance_mode() -> None:
 
 def test_adds_missing_queue_replicas() -> None:
     assert diagnose(replace(GOOD, not_member=Queues(count=2)), GOOD, GOOD) == [("no copy", GROW, False)]
+
+
+def test_restarts_stopped_queue_replicas() -> None:
+    assert diagnose(replace(GOOD, stopped=Queues(count=2)), GOOD, GOOD) == [("stopped", RESTART_REPLICAS, False)]
+
+
+def test_restarts_a_broker_with_a_crashed_component_even_if_no_peer_is_serving() -> None:
+    crashed = RabbitmqFacts(unit="active", members=BROKERS, crashed=("metadata store",))
+    assert diagnose(crashed, GOOD, GOOD) == diagnose(crashed, crashed, crashed) == [("crashed", KILL, True)]
+    assert diagnose(replace(crashed, unit="deactivating"), GOOD, GOOD) == []

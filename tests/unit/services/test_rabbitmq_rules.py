@@ -49,6 +49,7 @@ def test_three_brokers_in_one_cluster_are_healthy() -> None:
         (RabbitmqFacts(unit="active", error="no answer in 3.0 s"), State.UNKNOWN, "not responding"),
         (RabbitmqFacts(unit="activating", error="failed to connect", down=True), State.BUSY, "activating"),
         (RabbitmqFacts(unit="active", members=BROKERS), State.BROKEN, "cannot reach a majority"),
+        (RabbitmqFacts(unit="active", crashed=("metadata store",)), State.BROKEN, "its metadata store crashed"),
         (replace(GOOD, maintenance=True), State.BROKEN, "maintenance mode"),
         (replace(GOOD, partitions=(BROKERS[1],)), State.BROKEN, "partitioned"),
         (replace(GOOD, alarms=("memory",)), State.BROKEN, "resource alarm: memory"),

@@ -209,7 +209,8 @@ class Member:
         except (NoAnswer, BrokerError) as error:
             return str(error)
         if not status["up"]:
-            return "it is waiting for its cluster"
+            crashed = " and ".join(status.get("crashed", ()))
+            return f"its {crashed} crashed" if crashed else "it is waiting for its cluster"
         if count := status["not_member"]["count"]:
             return f"it has no replica of {count} queues"
         if (count := status["stopped"]["count"]) and not status["maintenance"]:
@@ -220,6 +221,10 @@ class Member:
         """Add a local replica to every quorum queue that lacks one, and return those queues."""
         queues: list[str] = self.broker.evaluate(_GROW, JOIN_SECONDS)
         return queues
+
+    def restart_replicas(self) -> int:
+        """Start the local replicas whose process has ended, and return their number. The others are not affected."""
+        return int(self.broker.evaluate(_RESTART_REPLICAS, JOIN_SECONDS))
 
     # ---------------------------------------------------------------- maintenance mode
 
@@ -305,6 +310,14 @@ end,
 case [{Name, Why} || {Name, {error, _, Why}} <- Grown] of
   [] -> [iolist_to_binary(rabbit_misc:rs(Name)) || {Name, _} <- Grown];
   Left -> throw({refused, io_lib:format("cannot add a local replica to ~b queues: ~0tp", [length(Left), hd(Left)])})
+end
+"""
+_RESTART_REPLICAS = """
+Results = [rabbit_quorum_queue:restart_server({Name, node()})
+  || Q <- rabbit_amqqueue:list_local_quorum_queues(), {Name, _} <- [amqqueue:get_pid(Q)], whereis(Name) =:= undefined],
+case [Result || Result <- Results, Result =/= ok] of
+  [] -> length(Results);
+  Left -> throw({refused, io_lib:format("cannot restart the replica of ~b queues: ~0tp", [length(Left), hd(Left)])})
 end
 """
 _ENTER_MAINTENANCE = f"""

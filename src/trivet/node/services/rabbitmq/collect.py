@@ -24,10 +24,11 @@ def collect(config: NodeConfig, deadline: Deadline) -> RabbitmqFacts:
 
 
 def parse(status: Mapping[str, Any], unit: str) -> RabbitmqFacts:
-    """Parse the broker's status. A broker that is not serving reports only ``up`` and ``members``."""
+    """Parse the broker's status. A broker that is not serving reports only ``up``, ``crashed`` and ``members``."""
     return RabbitmqFacts(
         unit=unit,
         up=status["up"] is True,
+        crashed=tuple(status.get("crashed", ())),
         members=tuple(sorted(status["members"])),
         running=tuple(sorted(status.get("running", ()))),
         partitions=tuple(sorted(status.get("partitions", ()))),

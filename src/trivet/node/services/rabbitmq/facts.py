@@ -26,7 +26,9 @@ class RabbitmqFacts(ServiceFacts):
 
     unit: str = "unknown"
     up: bool = False
-    """False while a running broker waits for its cluster or is paused in a minority."""
+    """False while a running broker waits for its cluster, is paused in a minority, or has crashed components."""
+    crashed: tuple[str, ...] = ()
+    """``metadata store`` or ``write-ahead log``. Only a restart of the broker starts them again."""
     members: tuple[str, ...] = ()
     """Erlang node names of the cluster members."""
     running: tuple[str, ...] = ()

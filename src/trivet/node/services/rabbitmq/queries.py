@@ -18,10 +18,16 @@ Names = fun(Queues) -> [begin
   end || Q <- lists:sublist(Queues, Shown)] end,
 Summary = fun(Queues) -> #{count => length(Queues), names => Names(Queues)} end,
 % During its first boot, a broker has no cluster status file yet.
-Members = #{members => try rabbit_mnesia:cluster_nodes(all) catch _:_ -> [] end, up => rabbit:is_running()},
-case rabbit:is_running() of
+Members = #{members => try rabbit_mnesia:cluster_nodes(all) catch _:_ -> [] end, up => false},
+% A failed write can end these for good, while the broker keeps running.
+Crashed = fun() ->
+  [<<"metadata store">> || whereis(mnesia_sup) =:= undefined,
+    rabbit_feature_flags:is_enabled(khepri_db, non_blocking) =:= false]
+  ++ [<<"write-ahead log">> || whereis(ra_log_wal) =:= undefined] end,
+case rabbit:is_running() andalso Crashed() of
   false -> Members;
-  true ->
+  [_ | _] = Components -> Members#{crashed => Components};
+  [] ->
     Here = node(),
     Running = rabbit_mnesia:cluster_nodes(running),
     All = rabbit_amqqueue:list(),
@@ -33,6 +39,7 @@ case rabbit:is_running() of
     Mirrored = [Q || Q <- All, HasMirrors, amqqueue:get_type(Q) =:= rabbit_classic_queue,
       rabbit_mirror_queue_misc:is_mirrored(Q), node(amqqueue:get_pid(Q)) =:= Here],
     Members#{
+      up => true,
       running => Running,
       partitions => rabbit_node_monitor:partitions(),
       alarms => [case A of {{resource_limit, What, _}, _} -> What; {What, _} -> What; What -> What end

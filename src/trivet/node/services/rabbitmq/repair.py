@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Detect and repair a broker that is stopped, hung or outside its cluster, and queues that lack a replica."""
+"""Detect and repair a broker that is stopped, hung, crashed or outside its cluster, and missing or stopped replicas."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ from trivet.node.services.rabbitmq.facts import RabbitmqFacts
 
 JOIN = "join brokers"
 GROW = "grow queues"
+RESTART_REPLICAS = "restart replicas"
 LEAVE_MAINTENANCE = "take clients"
 SERVICE = "rabbitmq"
 
@@ -29,7 +30,11 @@ def symptoms(view: View) -> Iterator[Symptom]:
         return
     peers = {broker_name(name) for name, facts in view.peers.items() if is_serving(facts)}
     majority = 2 * len(peers) > len(view.config.members)
-    if not broker.up:
+    if broker.crashed:
+        # Regardless of the peers: the disks of all nodes tend to fill at the same time.
+        reason = f"is not serving: its {' and '.join(broker.crashed)} crashed"
+        yield _membership_symptom("crashed", reason, OUTAGE_CHECKS, RepairAction(KILL, (UNIT,)))
+    elif not broker.up:
         if majority:
             yield _membership_symptom(
                 "paused", "is not serving, although its peers are", TRANSIENT_CHECKS, RepairAction(KILL, (UNIT,))
@@ -69,6 +74,12 @@ def _member_symptoms(broker: RabbitmqFacts) -> Iterator[Symptom]:
             service=SERVICE, subject="queues", problem="no copy", reason=reason, looks=OUTAGE_CHECKS,
             remedy=RepairAction(GROW),
         )  # fmt: skip
+    elif broker.stopped.count:
+        reason = f"queues whose local replica is not running: {broker.stopped.count}"
+        yield Symptom(
+            service=SERVICE, subject="queues", problem="stopped", reason=reason, looks=TRANSIENT_CHECKS,
+            remedy=RepairAction(RESTART_REPLICAS),
+        )  # fmt: skip
 
 
 def _join(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
@@ -85,6 +96,12 @@ def _grow(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any
     return f"added a local replica to {len(grown)} queues"
 
 
+def _restart_replicas(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
+    with as_agent_error():
+        restarted = local_member(config).restart_replicas()
+    return f"restarted the local replica of {restarted} queues"
+
+
 def _leave_maintenance(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
     with as_agent_error():
         local_member(config).leave_maintenance()
@@ -96,5 +113,7 @@ def _down_backends(config: NodeConfig, up: UpServers) -> tuple[str, ...]:
 
 
 REPAIR = Repair(
-    symptoms=symptoms, acts={JOIN: _join, GROW: _grow, LEAVE_MAINTENANCE: _leave_maintenance}, unserved=_down_backends
+    symptoms=symptoms,
+    acts={JOIN: _join, GROW: _grow, RESTART_REPLICAS: _restart_replicas, LEAVE_MAINTENANCE: _leave_maintenance},
+    unserved=_down_backends,
 )

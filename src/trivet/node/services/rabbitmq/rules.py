@@ -32,6 +32,9 @@ def findings(cluster: Cluster) -> Iterator[Finding]:
 def _check_node(cluster: Cluster, node: str, broker: RabbitmqFacts) -> Iterator[Finding]:
     if unreachable := cluster.unresponsive_finding(SERVICE, node, broker, UNIT, broker.unit):
         yield unreachable
+    elif broker.crashed and broker.unit not in TRANSITIONAL_STATES:
+        reason = f"is not serving: its {join_names(broker.crashed)} crashed, for example because the disk was full"
+        yield Finding(SERVICE, node, State.BROKEN, reason, cluster.on(node, f"systemctl restart {UNIT}"))
     elif not broker.up:
         # The unit is "activating" while the broker starts.
         state = State.BUSY if broker.unit in TRANSITIONAL_STATES else State.BROKEN
