@@ -289,6 +289,8 @@ releases:
         about another node's lock as part of the data.
       - backup - a new repository gets its first backup immediately. It could stay
         empty for hours while the status showed a backup in the old one.
+      - backup - a new environment could report its first backup as one from before
+        a rebuild.
       - backup - a slow query no longer fails a backup, and a locked repository no
         longer makes a good backup appear unreadable.
       - backup - failed with "Too many open files" above about 1,000 tables, such

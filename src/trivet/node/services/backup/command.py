@@ -144,14 +144,15 @@ def run_due(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
     is_overdue = last is not None and is_due(last, settings.hours + WRITER_FALLBACK_HOURS, now)
     if reason and not (is_overdue and reason == WRITER):
         return {"made": None, "why": reason}
-    if last is None and stored.read_contents(Repository(settings)).any:
-        # A rebuilt environment's empty backup would be the newest, so an operator restoring in a hurry would get it.
-        state.failed(REBUILT_MESSAGE)
-        return {"made": None, "why": REBUILT_MESSAGE}
     with _exclusively(state):
         # Another node may have finished a backup in the meantime.
         if state.read(LAST).get("began") != last:
             return {"made": None}
+        # Checked under the lock, because another node's first backup is in the repository before it is recorded.
+        if last is None and stored.read_contents(Repository(settings)).any:
+            # A rebuilt environment's empty backup would be the newest, so a hurried restore would use it.
+            state.failed(REBUILT_MESSAGE)
+            return {"made": None, "why": REBUILT_MESSAGE}
         backup = make.create_backup(node, settings, "", f"backup@{node.name}", print_progress)
         try:
             make.prune(settings, Repository(settings), time.time(), state)
