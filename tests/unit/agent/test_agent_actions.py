@@ -33,7 +33,7 @@ from trivet.node.services.files import stale_ports
 from trivet.node.services.files.repair import RESET_CLIENTS, RESTART_BRICK, START_BRICK
 from trivet.node.services.gateway import repair as gateway
 from trivet.node.services.proxy.haproxy import Server, parse_stat
-from trivet.node.services.rabbitmq.repair import GROW, JOIN, LEAVE_MAINTENANCE
+from trivet.node.services.rabbitmq.repair import GROW, JOIN, LEAVE_MAINTENANCE, RESTART_REPLICAS
 from trivet.node.services.redis.repair import FOLLOW, RESYNC, TRUNCATE
 from trivet.node.services.search import command as search
 from trivet.node.services.search.repair import ALLOW_ALLOCATION, RETRY_ALLOCATION
@@ -78,6 +78,7 @@ def test_every_repair_action_is_implemented() -> None:
         RETRY_ALLOCATION,
         JOIN,
         GROW,
+        RESTART_REPLICAS,
         LEAVE_MAINTENANCE,
         FOLLOW,
         RESYNC,
