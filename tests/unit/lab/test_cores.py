@@ -94,6 +94,13 @@ def test_pins_single_core_containers_to_separate_cores(
     assert [file.read_text(encoding="utf-8").strip() for file in files] == ["2", "2-3", "3", "2"]
 
 
+def test_containers_on_separate_cores_are_not_moved(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(os, "sched_getaffinity", lambda _process: set(range(8)))
+    files = [cpuset(tmp_path, "a", "5"), cpuset(tmp_path, "b", "2")]
+    cores.pin_one_core_each(["a", "b"], tmp_path)
+    assert [file.read_text(encoding="utf-8").strip() for file in files] == ["5", "2"]
+
+
 @pytest.mark.parametrize("own", ["1:cpu:/\n", "0::/\n"])
 def test_uses_cpu_idle_for_the_runner_if_available(own: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     tree = Tree(tmp_path, own)

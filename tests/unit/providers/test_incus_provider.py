@@ -66,10 +66,16 @@ def calls(monkeypatch: pytest.MonkeyPatch) -> list[tuple[object, ...]]:
 
 def test_clears_cpu_idle_before_setting_an_allowance(calls: list[tuple[object, ...]]) -> None:
     LabPriorities().lower_node_priority("lab-1")
-    assert calls == [("idle", "lab-1", False), ("allowance", "lab-1", 10), ("idle", "lab-1", True)]
+    assert calls == [("pin",), ("idle", "lab-1", False), ("allowance", "lab-1", 10), ("idle", "lab-1", True)]
     calls.clear()
     LabPriorities().restore_node_priority("lab-1")
     assert calls == [("idle", "lab-1", False), ("allowance", "lab-1", 100)]
+
+
+def test_the_serving_nodes_get_separate_cores_without_a_container_restart(calls: list[tuple[object, ...]]) -> None:
+    nodes = tuple(Node(f"lab-{number}", number, f"10.0.0.1{number}") for number in (1, 2, 3))
+    core_priorities(replace(ENVIRONMENT, nodes=nodes)).lower_node_priority("lab-2")
+    assert ("pin", "lab-1", "lab-3") in calls
 
 
 def test_only_labs_have_cpu_priorities() -> None:

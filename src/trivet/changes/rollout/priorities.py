@@ -30,4 +30,6 @@ CorePriorities = LabPriorities | DedicatedCores
 
 
 def core_priorities(environment: Environment) -> CorePriorities:
-    return LabPriorities() if environment.provider == "incus" else DedicatedCores()
+    if environment.provider != "incus":
+        return DedicatedCores()
+    return LabPriorities([node.name for node in environment.nodes])

@@ -14,6 +14,7 @@ import threading
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
+from itertools import cycle
 from pathlib import Path
 from typing import NamedTuple
 
@@ -86,15 +87,17 @@ def pin_one_core_each(instances: Sequence[str], cgroups: Path = CGROUPS) -> None
     Incus reassigns cores whenever a container starts. With three containers on two cores, the two that serve traffic
     might share one, while the unused third has a core to itself. The pinning lasts until the next reassignment.
     """
-    cores = sorted(os.sched_getaffinity(0))
-    pinned = 0
+    current: dict[Path, str] = {}
     for name in instances:
         for path in (cgroups / "cpuset", cgroups):
             file = path / f"lxc.payload.{name}" / "cpuset.cpus"
             with suppress(OSError):
-                if file.read_text(encoding="utf-8").strip().isdigit():
-                    file.write_text(str(cores[pinned % len(cores)]), encoding="utf-8")
-                    pinned += 1
+                if (cpus := file.read_text(encoding="utf-8").strip()).isdigit():
+                    current[file] = cpus
+    if len(set(current.values())) == len(current):
+        return
+    for file, core in zip(current, cycle(sorted(os.sched_getaffinity(0)))):
+        _write([file], str(core))
 
 
 def set_idle(instance: str, idle: bool, cgroups: Path = CGROUPS) -> None:
@@ -161,7 +164,7 @@ def _is_lab_cgroup(group: Path) -> bool:
 
 def _write(files: Sequence[Path], value: str) -> None:
     for file in files:
-        # The last runner to leave the cgroup removes it.
+        # A cgroup is removed when its container stops, or its last runner leaves.
         with suppress(OSError):
             file.write_text(value, encoding="utf-8")
 

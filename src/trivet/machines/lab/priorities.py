@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import AbstractContextManager
 
 from trivet.containers import instances
@@ -15,6 +16,9 @@ LOW_PERCENT = 10
 class LabPriorities:
     """Adjust CPU priorities to approximate real machines, where nodes and runner do not compete for cores."""
 
+    def __init__(self, nodes: Sequence[str] = ()) -> None:
+        self._nodes = nodes
+
     def lower_runner_priority(self) -> AbstractContextManager[None]:
         return cores.lower_runner_priority()
 
@@ -22,7 +26,8 @@ class LabPriorities:
         return cores.normal_runner_priority()
 
     def lower_node_priority(self, node: str) -> None:
-        """Give the other containers priority, so that a booting node does not slow them down."""
+        """Give the other nodes priority and separate cores, since they now serve all traffic."""
+        cores.pin_one_core_each([other for other in self._nodes if other != node])
         cores.set_idle(node, False)
         instances.set_cpu_allowance(node, LOW_PERCENT)
         cores.set_idle(node, True)
