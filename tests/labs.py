@@ -12,9 +12,10 @@ import json
 import shutil
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 
-from tests.failures.commands import healthy, incus, trivet
+from tests.failures.commands import healthy, incus, on, trivet
 from trivet.containers import instances, machine
 from trivet.containers.locks import locked
 from trivet.containers.state import FILE, taken_indices
@@ -65,6 +66,7 @@ def converged(
     if not is_kept and not is_restored:
         fill(lab)
         save(lab, key)
+        wait_until_healthy(name)
     return lab
 
 
@@ -88,6 +90,22 @@ def copies_of(name: str) -> list[str]:
     return incus("list", f"^{PREFIX}{name}-", "--format=csv", "--columns=n").split()
 
 
+@contextmanager
+def bricks_suspended(lab: LabState) -> Iterator[None]:
+    """Suspend the GlusterFS bricks, so that they are copied at one point in time.
+
+    Bricks from different times never heal: they differ, but record no pending change. ``incus pause`` cannot be used,
+    because it hangs while a process waits for the volume.
+    """
+    try:
+        for node in lab.nodes:
+            on(node.name, "pkill -STOP --exact glusterfsd")
+        yield
+    finally:
+        for node in lab.nodes:
+            on(node.name, "pkill -CONT --exact glusterfsd")
+
+
 def save(lab: LabState, key: list[str]) -> None:
     """Take a snapshot of the disks and the folder of a running lab. Remove the snapshots that are no longer valid."""
     with locked(SNAPSHOTS.with_suffix(".lock")):
@@ -98,12 +116,14 @@ def save(lab: LabState, key: list[str]) -> None:
                     instances.delete(copy)
                 shutil.rmtree(folder)
         (folder := SNAPSHOTS / lab.name).mkdir(parents=True)
-        for name, instance in instances.list_instances().items():
-            if instance.grid == lab.name:
+        machines = [name for name, instance in instances.list_instances().items() if instance.grid == lab.name]
+        with bricks_suspended(lab):
+            for name in machines:
                 incus("copy", name, PREFIX + name, "--stateless")
-                # `lab down` would delete the copy, and could not delete a network that it uses.
-                incus("config", "unset", PREFIX + name, instances.GRID_KEY)
-                incus("config", "device", "remove", PREFIX + name, "eth0")
+        for name in machines:
+            # `lab down` would delete the copy, and could not delete a network that it uses.
+            incus("config", "unset", PREFIX + name, instances.GRID_KEY)
+            incus("config", "device", "remove", PREFIX + name, "eth0")
         shutil.copytree(lab.directory, folder / "lab")
         (folder / "key").write_text(json.dumps(key))
 
