@@ -25,8 +25,11 @@ from trivet.operations.deploy import DEPLOY_TIMEOUT_SECONDS, build_and_plan
 from trivet.probe import ProbeReport
 from trivet.results import ResultKind, save_results
 
-RATE = 4.0
-"""Requests per second. A MediaWiki page takes 0.1 s of the node's only core."""
+RATE = 2.0
+"""Requests per second. A MediaWiki page takes 0.1 to 0.25 s of the node's only core, depending on the machine.
+
+The node needs spare capacity to answer the requests that were held during a deploy.
+"""
 INDEX_SECONDS = 20.0
 JOB_SECONDS = 180.0
 HEALTHY_SECONDS = 120.0
