@@ -230,6 +230,8 @@ releases:
       - '``trivet status`` reports a healthy environment from cached facts, with their
         age. Use ``--fresh`` to collect them again.'
       bugfixes:
+      - node upgrade and node patch - a resume first completes the interrupted package
+        installation. It could fail while Python was half installed, or after dpkg was killed.
       - grid - with ansible-core 2.22, the inventory for the grid machine had ``$REDACTED$``
         in place of any text that equals a vaulted value.
       - database - a connection that arrived during a switchover could revert the proxies to

@@ -9,6 +9,9 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
+    - name: Complete an interrupted upgrade
+      ansible.builtin.include_tasks: ../tasks/apt.yml
+
     - name: Upgrade all packages and remove unused ones
       ansible.builtin.apt:
         update_cache: true

@@ -12,6 +12,9 @@
   vars:
     next_sources: /var/lib/trivet/next-sources
   tasks:
+    - name: Complete an interrupted upgrade
+      ansible.builtin.include_tasks: ../tasks/apt.yml
+
     - name: Gather node facts
       trivet.commerce.node_facts:
 
@@ -38,30 +41,12 @@
       vars:
         rotation_sources: "{{ lookup('trivet.commerce.package_sources', release=rotation_release) }}"
 
-    # Output goes to a file so that apt survives if the runner dies. A resumed rollout waits for it and finishes the rest.
-    # An upgraded SSH daemon accepts no logins until it is restarted, and packages may not restart services here.
-    # Source: release notes of Debian 13, "Things to be aware of while upgrading".
     - name: Upgrade all packages
-      trivet.commerce.command:
-        script: |
-          set -u
-          log=/var/log/trivet-upgrade.log
-          export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none NEEDRESTART_SUSPEND=1 LC_ALL=C
-          apt() {
-            apt-get --quiet=2 --yes -o DPkg::Lock::Timeout=1800 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold \
-              -o DPkg::Post-Invoke::='! /usr/sbin/sshd -t || systemctl try-restart ssh.service || :' "$@" >>"$log" 2>&1 && return
-            code=$?
-            tail -n 25 "$log" >&2
-            exit $code
-          }
-          echo "$(date --iso-8601=seconds) to {{ rotation_release }}" >>"$log"
-          exec 9>/run/trivet-upgrade.lock
-          flock 9
-          dpkg --configure -a >>"$log" 2>&1
-          apt --fix-broken install
+      ansible.builtin.include_tasks: ../tasks/apt.yml
+      vars:
+        rotation_apt_commands: |
           apt -o Acquire::Retries=3 --error-on=any update
           apt full-upgrade
-      changed_when: true
 
 - name: Set up the node for the new release
   hosts: trivet_nodes

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import shlex
 import time
 from collections import Counter
 
@@ -36,7 +37,7 @@ def check(report: ProbeReport, lab: LabState, scenario: str) -> None:
     assert healthy(lab.name)
 
 
-def publish(node: str, version: str) -> None:
+def publish(node: str, version: str, postinst: str = "") -> None:
     """Publish a version of the package in a repository that is local to the node."""
     on(
         node,
@@ -44,6 +45,8 @@ def publish(node: str, version: str) -> None:
         mkdir -p {REPOSITORY}/build/DEBIAN
         printf '%s\\n' 'Package: {PACKAGE}' 'Version: {version}' 'Architecture: all' \\
           'Maintainer: Trivet <root@localhost>' 'Description: example' > {REPOSITORY}/build/DEBIAN/control
+        printf '%s\\n' '#!/bin/sh' {shlex.quote(postinst)} > {REPOSITORY}/build/DEBIAN/postinst
+        chmod 755 {REPOSITORY}/build/DEBIAN/postinst
         dpkg-deb --build {REPOSITORY}/build {REPOSITORY}/{PACKAGE}_{version}_all.deb >/dev/null
         cd {REPOSITORY}
         for deb in *.deb; do
@@ -55,6 +58,10 @@ def publish(node: str, version: str) -> None:
         done > Packages
         echo 'deb [trusted=yes] file:{REPOSITORY} ./' > /etc/apt/sources.list.d/trivet-failures.list""",
     )
+
+
+def unpublish(node: str) -> None:
+    on(node, f"apt-get purge -y -q {PACKAGE}; rm -rf {REPOSITORY} /etc/apt/sources.list.d/trivet-failures.list")
 
 
 def installed(node: str) -> str:
@@ -108,7 +115,29 @@ def test_packages_are_upgraded_while_the_node_is_drained(environment: Environmen
         assert "trust store" in obstacle(other)
         check(report, lab, "packages of one node upgraded")
     finally:
-        on(node, f"apt-get purge -y -q {PACKAGE}; rm -rf {REPOSITORY} /etc/apt/sources.list.d/trivet-failures.list")
+        unpublish(node)
+
+
+@pytest.mark.piece(number=6)
+def test_a_patch_is_resumed_after_dpkg_was_killed(environment: Environment, lab: LabState) -> None:
+    node, marker = lab.nodes[0].name, f"{REPOSITORY}/killed"
+    publish(node, "1.0")
+    on(node, f"apt-get update -q && apt-get install -y -q {PACKAGE}")
+    publish(node, "2.0", postinst=f"test -e {marker} || {{ touch {marker}; kill -KILL $PPID; }}")
+
+    def work() -> None:
+        run = Run("node", "patch", lab.name, "--node", node, "--yes")
+        assert run.ended() != 0 and "trivet rollout resume" in run.error, run.error
+        assert "dpkg was interrupted" in on(node, "LC_ALL=C apt-get --yes install 2>&1 || true")
+        run = Run("rollout", "resume", lab.name)
+        assert run.ended() == 0, run.error
+
+    try:
+        report = measure(environment, work)
+        assert installed(node) == "2.0" and on(node, "dpkg --audit") == ""
+        check(report, lab, "a patch resumed after dpkg was killed")
+    finally:
+        unpublish(node)
 
 
 def search_state(node: GridNode) -> dict:

@@ -52,10 +52,14 @@ PARTS_WITH_BRANCHES = (
     *("api", "branches", "console-lab", "features", "first-day", "installed"),
     *("magento", "members", "push", "takeover", "third-parties", "versions"),
 )
+PIECES_THAT_PATCH = ("failures/[16]", "grow/4", "versions/*")
 ONLY_COVERED_BY = {
     "src/trivet/branches/images.py": tuple(f"{part}/*" for part in PARTS_WITH_BRANCHES),
     "src/trivet/changes/grow/*": ("grow/*", "hetzner/*"),
     "playbooks/grow/*": ("grow/*", "hetzner/*"),
+    "playbooks/rotation/upgrade.yml": ("upgrade/*",),
+    "playbooks/rotation/patch.yml": PIECES_THAT_PATCH,
+    "playbooks/tasks/apt.yml": ("upgrade/*", *PIECES_THAT_PATCH),
     "src/trivet/console_backend/watch.py": ("console-lab/*", "features/[127]", "third-parties/*"),
 }
 """Product code that only one command or feature runs, and the pieces that use it."""

@@ -231,6 +231,18 @@ def test_the_code_of_one_command_makes_only_its_tests_stale(part):
     assert not belongs_to_other_pieces(piece, folder, "src/trivet/changes/rollout/steps.py")
 
 
+@pytest.mark.parametrize("command", ["patch", "upgrade"])
+def test_a_package_playbook_makes_every_piece_that_runs_its_command_stale(command):
+    files = [file for file in collection_root().glob("tests/*/*.py") if file.parent.name != "unit"]
+    users = [file for file in files if re.search(rf'node(", "| ){command}\b', file.read_text())]
+    assert users
+    for file in users:
+        folder = f"tests/{file.parent.name}"
+        for number in piece_numbers(file.read_text()):
+            for path in (f"playbooks/rotation/{command}.yml", "playbooks/tasks/apt.yml"):
+                assert not belongs_to_other_pieces(f"{file.parent.name}/{number}", folder, path), file
+
+
 CONSOLE_POLLING = "src/trivet/console_backend/watch.py"
 
 
